@@ -17,6 +17,7 @@ import picocli.CommandLine.Command;
             PubSubCommand.class,
             WsCommand.class,
             ClientCommand.class,
+            ReplicaCommand.class,
             CompareCommand.class
         })
 public final class BenchMain {

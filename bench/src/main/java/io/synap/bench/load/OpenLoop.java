@@ -29,8 +29,17 @@ public final class OpenLoop {
     private static final int SET_PERCENT = 20;
     private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
 
-    /** What to send, and to which server. */
-    public record Plan(int port, double requestsPerSecond, int connections, long keys) {}
+    /**
+     * What to send, and to which server.
+     *
+     * @param setPercent how many of a hundred requests are SET; the others are GET
+     */
+    public record Plan(int port, double requestsPerSecond, int connections, long keys, int setPercent) {
+        /** A fifth of the requests are SET. */
+        public Plan(int port, double requestsPerSecond, int connections, long keys) {
+            this(port, requestsPerSecond, connections, keys, SET_PERCENT);
+        }
+    }
 
     /** The latencies from the scheduled times, the delays of the generator itself, and the cores it used. */
     public record Outcome(Histogram latencyNanos, Histogram latenessNanos, double generatorCores) {}
@@ -91,7 +100,7 @@ public final class OpenLoop {
             OpenConnection connection = connections.get(turn);
             turn = (turn + 1) % connections.size();
             long key = random.nextLong(plan.keys());
-            if (random.nextInt(100) < SET_PERCENT) {
+            if (random.nextInt(100) < plan.setPercent()) {
                 connection.set(key, intended);
             } else {
                 connection.get(key, intended);

@@ -2,10 +2,12 @@ package io.synap.bench.load;
 
 import io.synap.bench.system.Children;
 import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.Tools;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * Uses redis-benchmark, Redis' benchmark tool, for both servers, so that neither is measured with a client made for the
@@ -23,6 +25,11 @@ public final class RedisBenchmark {
     public RedisBenchmark(Children children, int clients) {
         this.children = children;
         this.clients = clients;
+    }
+
+    /** Why it cannot be used on this machine; empty if it can. */
+    public static Optional<String> obstacle() {
+        return Tools.installed("redis-benchmark") ? Optional.empty() : Optional.of("redis-benchmark is not installed");
     }
 
     /** Operations per second of one run; {@code operation} is {@code SET} or {@code GET}. */

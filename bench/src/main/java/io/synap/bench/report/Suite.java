@@ -133,6 +133,21 @@ public enum Suite {
         - **worker**: one worker processes messages of 100 bytes in batches and acknowledges them. They were published
           before. The time is from its start until the last acknowledgement. Every message must be processed once, and
           the queue must be empty at the end.
+        """),
+    REPLICA("Benchmarks: replicas", """
+        - Primary, replica and generator share the machine's cores. Both kinds of server keep a log with an fsync each
+          second, and are measured one after the other. A replica begins with `REPLICAOF`. A figure is the median of its rounds, a
+          ratio the median of Synap divided by that of Redis. "At least" is the target: a minimum where more is better,
+          a maximum where less is better. A row fails unless the replica has the primary's keys at its end.
+        - **lag**: an open loop sends 50,000 SETs a second. Another client sets a key every 5 ms, and reads it from the
+          replica until the value is there. The lag is the time from the primary's reply to that of the replica.
+        - **cost**: redis-benchmark with 50 clients, against a primary with a replica and one without. CPU is that of the
+          primary alone. The replica takes its time from the same cores, which lowers the throughput too.
+        - **sync**: an empty replica copies the primary's keys while an open loop sends 20,000 requests a second, a fifth
+          of them SET. The copy is measured from `REPLICAOF` until the replica answers reads. Synap sends a snapshot that
+          was taken before, whose time is shown apart. Redis creates its snapshot while it sends it.
+        - **slow**: the replica's connection passes 1 MB a second, and the primary writes twice as much to its log. The
+          figure is the greatest growth of the primary's `VmRSS`, after a minute of the same load without a replica.
         """);
 
     private final String heading;

@@ -96,7 +96,7 @@ final class DepthRow implements Row {
             }
             long beforeSnapshot = from + (to - from) / 10 * 9;
             fill(server, queue, beforeSnapshot - from);
-            new SnapshotWindow(server).takeOne();
+            Snapshots.take(server);
             fill(server, queue, to - beforeSnapshot);
             running(server).requireHeld(queue, to);
             server.stopCleanly();

@@ -94,7 +94,7 @@ final class RestartRow implements Row {
                     client.text("SAVE");
                 }
             } else {
-                new SnapshotWindow(server).takeOne();
+                Snapshots.take(server);
                 ClosedLoop.load(server.port(), beforeSnapshot, keys, LOAD_CONNECTIONS);
             }
             Reality.requireLoaded(server, keys);

@@ -138,6 +138,11 @@ public final class Rows {
         return byName(List.of(new ClientCallsRow(sides), new WorkerRow()));
     }
 
+    /** The rows of {@code bench replica}. */
+    public static Map<String, Row> replica() {
+        return byName(List.of(new LagRow(), new ReplicaCostRow(), new FullSyncRow(), new SlowReplicaRow()));
+    }
+
     private static Map<String, Row> byName(List<Row> rows) {
         Map<String, Row> map = new LinkedHashMap<>();
         rows.forEach(row -> map.put(row.name(), row));

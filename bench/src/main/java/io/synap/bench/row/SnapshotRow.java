@@ -2,6 +2,7 @@ package io.synap.bench.row;
 
 import io.synap.bench.load.ClosedLoop;
 import io.synap.bench.load.OpenLoop;
+import io.synap.bench.load.TaskWindow;
 import io.synap.bench.load.Window;
 import io.synap.bench.report.Better;
 import io.synap.bench.report.Figure;
@@ -76,10 +77,10 @@ final class SnapshotRow implements Row {
         OpenLoop.Plan plan = plan(stage, server);
         OpenLoop.Outcome steady =
                 new OpenLoop(plan).run(Window.of(stage.settings().steady()));
-        SnapshotWindow window = new SnapshotWindow(server);
-        window.awaitNextSecond();
+        TaskWindow<Double> window = new TaskWindow<>("taking a snapshot", () -> Snapshots.take(server));
+        Snapshots.awaitNextSecond(server);
         OpenLoop.Outcome during = new OpenLoop(plan).run(window);
-        samples.add(server.name(), "snapshot.seconds", window.seconds());
+        samples.add(server.name(), "snapshot.seconds", window.result());
         keep(samples, server, "steady", steady.latencyNanos());
         keep(samples, server, "during", during.latencyNanos());
         for (String percentile : SHOWN) {
@@ -96,7 +97,7 @@ final class SnapshotRow implements Row {
                 server.name(),
                 millis(steady.latencyNanos(), "p999"),
                 millis(during.latencyNanos(), "p999"),
-                window.seconds(),
+                window.result(),
                 during.generatorCores()));
     }
 

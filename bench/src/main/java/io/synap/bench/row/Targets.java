@@ -55,7 +55,13 @@ final class Targets {
             ratio("client.get.lettuce.throughput", 0.7),
             ratio("client.set.lettuce-flushed.throughput", 0.7),
             ratio("client.get.lettuce-flushed.throughput", 0.7),
-            own("client.worker.throughput", 100_000));
+            own("client.worker.throughput", 100_000),
+            own("replica.lag.p99", 100),
+            own("replica.cost.p1.kept", 0.85),
+            own("replica.cost.p16.kept", 0.85),
+            own("replica.sync.transfer", 100),
+            own("replica.sync.stretch", 3),
+            own("replica.slow.growth", 16));
 
     private Targets() {}
 

@@ -6,7 +6,6 @@ import io.synap.bench.report.Figure;
 import io.synap.bench.report.RowResult;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.Persistence;
-import io.synap.bench.system.Tools;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,7 +42,7 @@ final class ThroughputRow implements Row {
 
     @Override
     public Optional<String> obstacle(Stage stage) {
-        return Tools.installed("redis-benchmark") ? Optional.empty() : Optional.of("redis-benchmark is not installed");
+        return RedisBenchmark.obstacle();
     }
 
     @Override

@@ -1,0 +1,89 @@
+package io.synap.bench.row;
+
+import io.synap.bench.load.RedisBenchmark;
+import io.synap.bench.report.Better;
+import io.synap.bench.report.Figure;
+import io.synap.bench.report.RowResult;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.ServerSource;
+import io.synap.bench.system.Usage;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** What one replica costs its primary. Confined to the measuring thread. */
+final class ReplicaCostRow implements Row {
+    private record Work(int pipeline, long count) {
+        String id(String what) {
+            return "replica.cost.p" + pipeline + "." + what;
+        }
+    }
+
+    private record Result(double perSecond, double cpuMicros) {}
+
+    private static final List<Work> WORKS = List.of(new Work(1, 100_000), new Work(16, 1_000_000));
+    private static final int WARM_ROUNDS = 3;
+
+    @Override
+    public String name() {
+        return "cost";
+    }
+
+    @Override
+    public Optional<String> obstacle(Stage stage) {
+        return RedisBenchmark.obstacle();
+    }
+
+    @Override
+    public RowResult.Measured measure(Stage stage) throws IOException, InterruptedException {
+        Samples samples = new Samples();
+        for (ServerSource source : stage.sources()) {
+            try (Contestants both = Replica.start(stage, List.of(source, source));
+                    Replica replica = new Replica(stage, source)) {
+                BenchServer alone = both.all().getFirst();
+                BenchServer primary = both.all().getLast();
+                replica.follow(primary.port());
+                replica.awaitCopy();
+                for (int round = -WARM_ROUNDS; round < stage.settings().rounds(); round++) {
+                    for (Work work : WORKS) {
+                        Result without = run(stage, alone, work);
+                        Result with = run(stage, primary, work);
+                        replica.awaitSameAs(primary);
+                        if (round >= 0) {
+                            keep(samples, source.name(), work, without, with);
+                        }
+                    }
+                }
+            }
+        }
+        return new RowResult.Measured(name(), figures(samples), List.of());
+    }
+
+    private static Result run(Stage stage, BenchServer server, Work work) throws IOException, InterruptedException {
+        long count = stage.settings().count(work.count());
+        Usage before = Usage.now(server::cpuMicros);
+        double perSecond = new RedisBenchmark(stage.children(), stage.settings().clients())
+                .run(server.port(), "SET", work.pipeline(), count);
+        return new Result(perSecond, Usage.now(server::cpuMicros).since(before).serverMicrosEach(count));
+    }
+
+    private static void keep(Samples samples, String server, Work work, Result without, Result with) {
+        samples.add(server, work.id("throughput"), with.perSecond());
+        samples.add(server, work.id("kept"), with.perSecond() / without.perSecond());
+        samples.add(server, work.id("cpu"), with.cpuMicros());
+        samples.add(server, work.id("cpu-alone"), without.cpuMicros());
+    }
+
+    private static List<Figure> figures(Samples samples) {
+        List<Figure> figures = new ArrayList<>();
+        for (Work work : WORKS) {
+            String title = "SET, pipeline " + work.pipeline();
+            figures.add(samples.figure(work.id("throughput"), title + ", with a replica", "op/s", Better.HIGHER));
+            figures.add(samples.unguarded(work.id("kept"), title + ", with / without", "×", Better.HIGHER));
+            figures.add(samples.figure(work.id("cpu"), title + ", with a replica", "µs CPU/op", Better.LOWER));
+            figures.add(samples.figure(work.id("cpu-alone"), title + ", without", "µs CPU/op", Better.LOWER));
+        }
+        return figures;
+    }
+}
