@@ -91,7 +91,7 @@ spec:
             - {name: SYNAP_TLS_KEY, value: /etc/synap/tls/tls.key}
             - {name: SYNAP_TLS_PRIMARY_CA, value: /etc/synap/tls/ca.crt}
             # The names by which clients reach it over HTTP.
-            - {name: SYNAP_HTTP_SERVER_NAMES, value: "[synap, '*.synap-members']"}
+            - {name: SYNAP_HTTP_SERVER_NAMES, value: "[synap, '*.synap-members', '*.svc', '*.svc.cluster.local']"}
           envFrom:
             - secretRef: {name: synap}
           ports:

@@ -24,7 +24,8 @@ groups:
       - alert: SynapSlow
         expr: |
           histogram_quantile(0.95, sum by (instance, le) (
-            rate(synap_http_request_duration_seconds_bucket{path!~".*/(receive|live|changes|command|snapshot|backups|events|consume.*)"}[5m]))) > 2
+            rate(synap_http_request_duration_seconds_bucket{path!~".*/(receive|live|changes|command|snapshot|backups|consume.*)"}[5m])
+            unless rate(synap_http_request_duration_seconds_bucket{method="GET", path=~".*/events"}[5m]))) > 2
         for: 5m
         labels:
           severity: critical
@@ -65,6 +66,7 @@ groups:
       - alert: SynapQueueDeep
         expr: |
           synap_queue_depth{queue!="other"} - synap_queue_delayed_messages > 100
+          unless on (instance) synap_replication_role{role="primary"} == 0
         for: 10m
         labels:
           severity: warning
@@ -74,6 +76,7 @@ groups:
       - alert: SynapConsumersBehind
         expr: |
           synap_queue_oldest_message_age_seconds > 300
+          unless on (instance) synap_replication_role{role="primary"} == 0
         for: 10m
         labels:
           severity: warning
@@ -83,6 +86,7 @@ groups:
       - alert: SynapGroupBehind
         expr: |
           synap_consumer_group_lag > 1000 and deriv(synap_consumer_group_lag[10m]) > 0
+          unless on (instance) synap_replication_role{role="primary"} == 0
         for: 10m
         labels:
           severity: warning
@@ -91,7 +95,8 @@ groups:
           runbook_url: docs/operations/alerts.md#synapgroupbehind
       - alert: SynapDeadLetters
         expr: |
-          delta(synap_queue_dlq_messages[15m]) > 0 or delta(synap_consumer_group_dead_letters[15m]) > 0
+          (delta(synap_queue_dlq_messages[15m]) > 0 or delta(synap_consumer_group_dead_letters[15m]) > 0)
+          unless on (instance) synap_replication_role{role="primary"} == 0
         labels:
           severity: warning
         annotations:
@@ -238,6 +243,7 @@ groups:
       - alert: SynapReplicaLost
         expr: |
           max_over_time(synap_replication_connected_replicas[1d]) - synap_replication_connected_replicas > 0
+          unless on (instance) synap_cluster_leader_known
         for: 5m
         labels:
           severity: warning
@@ -247,6 +253,7 @@ groups:
       - alert: SynapPrimaryLost
         expr: |
           synap_replication_primary_connected == 0
+          unless on (instance) synap_cluster_leader_known
         for: 1m
         labels:
           severity: critical

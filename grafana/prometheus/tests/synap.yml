@@ -51,15 +51,15 @@ tests:
   - name: SynapSlow
     interval: 1m
     input_series:
-      - series: 'synap_http_request_duration_seconds_bucket{path="/kv/{key}",le="2.0",instance="ill"}'
+      - series: 'synap_http_request_duration_seconds_bucket{method="POST",path="/api/v1/streams/{room}/events",le="2.0",instance="ill"}'
         values: '0+90x60'
       - series: 'synap_http_request_duration_seconds_bucket{path="/kv/{key}",le="2.0",instance="well"}'
         values: '0+96x60'
-      - series: 'synap_http_request_duration_seconds_bucket{path="/kv/{key}",le="5.0",instance="ill"}'
+      - series: 'synap_http_request_duration_seconds_bucket{method="POST",path="/api/v1/streams/{room}/events",le="5.0",instance="ill"}'
         values: '0+100x60'
       - series: 'synap_http_request_duration_seconds_bucket{path="/kv/{key}",le="5.0",instance="well"}'
         values: '0+100x60'
-      - series: 'synap_http_request_duration_seconds_bucket{path="/kv/{key}",le="+Inf",instance="ill"}'
+      - series: 'synap_http_request_duration_seconds_bucket{method="POST",path="/api/v1/streams/{room}/events",le="+Inf",instance="ill"}'
         values: '0+100x60'
       - series: 'synap_http_request_duration_seconds_bucket{path="/kv/{key}",le="+Inf",instance="well"}'
         values: '0+100x60'
@@ -70,6 +70,8 @@ tests:
       - series: 'synap_http_request_duration_seconds_bucket{path="/api/v1/queues/{queue}/receive",le="+Inf",instance="ill"}'
         values: '0+100x60'
       - series: 'synap_http_request_duration_seconds_bucket{path="/api/v1/queues/{queue}/receive",le="+Inf",instance="well"}'
+        values: '0+100x60'
+      - series: 'synap_http_request_duration_seconds_bucket{method="GET",path="/api/v1/streams/{room}/events",le="+Inf",instance="well"}'
         values: '0+100x60'
     alert_rule_test:
       - alertname: SynapSlow
@@ -160,6 +162,14 @@ tests:
         values: '0x60'
       - series: 'synap_queue_delayed_messages{queue="mail",instance="well"}'
         values: '60x60'
+      - series: 'synap_queue_depth{queue="mail",instance="copy"}'
+        values: '150x60'
+      - series: 'synap_queue_delayed_messages{queue="mail",instance="copy"}'
+        values: '0x60'
+      - series: 'synap_replication_role{role="primary",instance="copy"}'
+        values: '0x60'
+      - series: 'synap_replication_role{role="primary",instance="ill"}'
+        values: '1x60'
     alert_rule_test:
       - alertname: SynapQueueDeep
         eval_time: 15m
@@ -546,6 +556,10 @@ tests:
         values: '2x20 1x60'
       - series: 'synap_replication_connected_replicas{instance="well"}'
         values: '1x20 2x60'
+      - series: 'synap_replication_connected_replicas{instance="member"}'
+        values: '1x20 0x60'
+      - series: 'synap_cluster_leader_known{instance="member"}'
+        values: '0x80'
     alert_rule_test:
       - alertname: SynapReplicaLost
         eval_time: 15m
@@ -566,6 +580,10 @@ tests:
         values: '0x60'
       - series: 'synap_replication_primary_connected{instance="well"}'
         values: '1x60'
+      - series: 'synap_replication_primary_connected{instance="member"}'
+        values: '0x60'
+      - series: 'synap_cluster_leader_known{instance="member"}'
+        values: '0x80'
     alert_rule_test:
       - alertname: SynapPrimaryLost
         eval_time: 5m
