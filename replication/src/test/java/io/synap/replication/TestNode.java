@@ -61,6 +61,11 @@ public final class TestNode implements AutoCloseable {
         return persistence.log();
     }
 
+    /** The next operations have a later time. */
+    public void passTime(long millis) {
+        time += millis;
+    }
+
     /** Sets a key; returns the log position that must be synced for durability. */
     public long set(int shard, String key, byte[] value) {
         awaitRoom(value.length + 100);

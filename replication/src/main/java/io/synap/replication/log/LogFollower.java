@@ -9,6 +9,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,6 +95,30 @@ public final class LogFollower implements Closeable {
             }
             if (wanted) {
                 return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Reads until everything is read that must be skipped. Returns whether the last skipped operation of a shard was
+     * executed after the time that is given for this shard. The follower is of no further use.
+     */
+    public boolean skipsLaterThan(long[] times, LogPosition end) throws IOException {
+        long shardsLeft = IntStream.range(0, from.length)
+                .filter(shard -> read[shard] < from[shard])
+                .count();
+        while (shardsLeft > 0 && read(end)) {
+            while (++part < count) {
+                int shard = shard();
+                boolean skipping = read[shard] < from[shard];
+                var _ = take();
+                if (skipping && read[shard] >= from[shard]) {
+                    if (time > times[shard]) {
+                        return true;
+                    }
+                    shardsLeft--;
+                }
             }
         }
         return false;

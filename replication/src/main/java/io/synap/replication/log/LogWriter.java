@@ -69,12 +69,17 @@ final class LogWriter {
     private void takeIntoBatch(long position, long length) throws IOException {
         if (!chain.fits(position - batchStart, length)) {
             flush(position);
-            chain.roll(clock.millis(), sequences);
+            roll();
         }
         long record = ring.address(position);
         follow(record);
         long fileOffset = chain.offset() + (position - batchStart);
         RecordFormat.seal(checksum, record, length, chain.salt(), fileOffset);
+    }
+
+    /** Continues in the next segment; everything that was taken from the ring must be written. */
+    void roll() throws IOException {
+        chain.roll(clock.millis(), sequences);
     }
 
     private void flush(long position) throws IOException {
@@ -89,7 +94,7 @@ final class LogWriter {
         long record = Memory.getLong(stub + 8);
         long length = Memory.getLong(stub + 16);
         if (!chain.fits(0, length)) {
-            chain.roll(clock.millis(), sequences);
+            roll();
         }
         follow(record);
         RecordFormat.seal(checksum, record, length, chain.salt(), chain.offset());

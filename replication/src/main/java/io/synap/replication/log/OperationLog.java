@@ -45,6 +45,7 @@ public final class OperationLog implements Journal, AutoCloseable {
 
     // Written by any thread.
     volatile boolean syncWanted;
+    private volatile boolean segmentWanted;
     private volatile boolean closing;
     // Owned by the writer.
     /** The position that must be written before the next requested sync; the maximum value if none was requested. */
@@ -123,6 +124,12 @@ public final class OperationLog implements Journal, AutoCloseable {
     public void requestSync() {
         syncWanted = true;
         input.wakeTaker();
+    }
+
+    /** Lets the log continue in the next segment soon, because the present one is damaged. */
+    public void requestSegment() {
+        segmentWanted = true;
+        requestSync();
     }
 
     // --- Progress ---
@@ -296,6 +303,10 @@ public final class OperationLog implements Journal, AutoCloseable {
     /** Returns whether there was anything to write. */
     private boolean work() throws IOException {
         boolean wrote = writer.drain();
+        if (segmentWanted && chain.room() == LogRoom.ENOUGH) {
+            segmentWanted = false;
+            writer.roll();
+        }
         ring.limit(chain.lookForRoom());
         syncIfDue();
         readable.tell();

@@ -53,7 +53,7 @@ final class SegmentChain implements Closeable {
     // Guarded by this.
     private final List<StoredFile> retired = new ArrayList<>();
     private final List<LiveSegment> live = new ArrayList<>();
-    /** Where the records end in the full segments of this run. */
+    /** Where the records end in the full segments. */
     private final Map<Long, Long> ends = new HashMap<>();
 
     private StoredFile writing;
@@ -74,6 +74,11 @@ final class SegmentChain implements Closeable {
         this.identity = files.identity(directory);
         this.options = options;
         live.addAll(older);
+        for (LiveSegment each : older) {
+            try (StoredFile file = files.openForReading(SegmentNames.path(directory, each.number()))) {
+                ends.put(each.number(), file.size());
+            }
+        }
         this.current = first;
         this.writing = first.file();
         this.offset = SegmentHeader.BYTES;
@@ -332,34 +337,14 @@ final class SegmentChain implements Closeable {
     }
 
     /** The size of the log after a position. */
-    long bytesAfter(LogPosition position) {
-        LogPosition end;
-        List<Long> between;
-        Map<Long, Long> known;
-        synchronized (this) {
-            end = written;
-            between = live.stream()
-                    .map(LiveSegment::number)
-                    .filter(number -> number >= position.segment() && number < end.segment())
-                    .toList();
-            known = Map.copyOf(ends);
+    synchronized long bytesAfter(LogPosition position) {
+        long after = written.offset() - position.offset();
+        for (LiveSegment each : live) {
+            if (each.number() >= position.segment() && each.number() < written.segment()) {
+                after += ends.getOrDefault(each.number(), 0L);
+            }
         }
-        long bytes = end.offset() - position.offset();
-        for (long number : between) {
-            Long size = known.get(number);
-            bytes += size == null ? sizeOf(number) : size;
-        }
-        return Math.max(0, bytes);
-    }
-
-    /** The size of a segment of an earlier run; 0 if it was deleted meanwhile. */
-    private long sizeOf(long number) {
-        try (StoredFile file = files.openForReading(path(number))) {
-            return file.size();
-        } catch (IOException e) {
-            LOG.debug("the size of segment {} is not known", number, e);
-            return 0;
-        }
+        return Math.max(0, after);
     }
 
     /** Deletes the segments before {@code kept} that contain only operations up to these sequences. */

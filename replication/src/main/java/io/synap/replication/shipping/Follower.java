@@ -1,8 +1,10 @@
 package io.synap.replication.shipping;
 
 import io.synap.replication.clock.KeptTime;
+import io.synap.replication.copy.Following;
 import io.synap.replication.copy.HashSeed;
 import io.synap.replication.copy.IncomingCopy;
+import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.LogRoom;
 import io.synap.replication.log.RecordBuilder;
@@ -43,6 +45,7 @@ public final class Follower implements Closeable {
     private final Source source;
     private final ReplicaNode node;
     private final ReplicaOptions options;
+    private final String primary;
     private final Greeting greeting;
     private final Timing timing;
     private final Connector connector;
@@ -50,6 +53,7 @@ public final class Follower implements Closeable {
     private final RecordBuilder record = new RecordBuilder();
     private final ArrayDeque<Mark> unsynced = new ArrayDeque<>();
 
+    private Following following;
     private @Nullable MessageChannel channel;
     private @Nullable IncomingCopy copy;
     private Message.@Nullable Welcome welcome;
@@ -89,14 +93,15 @@ public final class Follower implements Closeable {
         this.source = source;
         this.node = node;
         this.options = options;
+        this.following = options.following();
+        this.primary = following.primary();
         this.greeting = new Greeting(source, options);
         this.timing = timing;
         this.connector = connector;
         this.complete = complete;
         this.retryNanos = timing.nanos().getAsLong();
         this.path = options.self();
-        this.status =
-                new PrimaryStatus(options.following().primary(), PrimaryStatus.Stage.CONNECTING, "", 0, 0, heardMillis);
+        this.status = new PrimaryStatus(primary, PrimaryStatus.Stage.CONNECTING, "", 0, 0, heardMillis);
     }
 
     /** The servers from the first primary to this one. */
@@ -115,7 +120,7 @@ public final class Follower implements Closeable {
         Message.Welcome from = welcome;
         IncomingCopy incoming = copy;
         status = new PrimaryStatus(
-                options.following().primary(),
+                primary,
                 stage,
                 problem,
                 incoming == null ? 0 : incoming.received(),
@@ -150,7 +155,7 @@ public final class Follower implements Closeable {
         } catch (IOException failed) {
             disconnect(String.valueOf(failed.getMessage()), RETRY_NANOS);
             return 0;
-        } catch (IllegalStateException different) {
+        } catch (RuntimeException different) {
             over = true;
             node.failed(different);
             return 0;
@@ -159,8 +164,7 @@ public final class Follower implements Closeable {
 
     private void disconnect(String problem, long pauseNanos) {
         if (!problem.equals(status.problem())) {
-            LOG.warn(
-                    "the primary {} cannot be followed: {}", options.following().primary(), problem);
+            LOG.warn("the primary {} cannot be followed: {}", primary, problem);
         }
         boolean abandoned = copy != null && completeBefore;
         endLink();
@@ -185,6 +189,7 @@ public final class Follower implements Closeable {
         blocked = false;
         welcome = null;
         greeted = false;
+        greeting.end();
         applied = LogPosition.START;
         synced = LogPosition.START;
         confirmed = null;
@@ -227,15 +232,16 @@ public final class Follower implements Closeable {
 
     private void take(MessageChannel from, Message message) throws IOException {
         switch (message) {
-            case Message.Challenge challenge -> {
-                from.send(greeting.answer(challenge, false));
+            case Message.Challenge challenge
+            when !greeted -> {
+                from.send(greeting.answer(challenge, following.replaces(), false));
                 greeted = true;
             }
-            case Message.Welcome accepted -> begin(accepted);
+            case Message.Welcome accepted when welcome == null -> begin(accepted);
             case Message.Refusal(boolean lasting, String reason) ->
                 disconnect(reason, lasting ? REFUSED_NANOS : RETRY_NANOS);
             case Message.SnapshotBytes(byte[] bytes) -> addToCopy(bytes);
-            case Message.LogBytes(byte[] bytes) -> records.add(bytes);
+            case Message.LogBytes(byte[] bytes) when welcome != null && copy == null -> records.add(bytes);
             case Message.Sent(LogPosition end, boolean current) -> reached(end, current);
             case Message.SyncWanted() -> source.log().requestSync();
             default -> throw new IOException("it has sent an unexpected message");
@@ -250,32 +256,31 @@ public final class Follower implements Closeable {
         node.accepted(accepted.clientPorts());
         if (!accepted.manifest().snapshots().isEmpty()) {
             SnapshotInfo info = accepted.manifest().snapshots().getFirst();
-            LOG.info(
-                    "receiving a copy of {} bytes from {}",
-                    info.bytes(),
-                    options.following().primary());
+            LOG.info("receiving a copy of {} bytes from {}", info.bytes(), primary);
             if (source.files().freeBytes(source.directory()) < info.bytes() + DISK_RESERVE_BYTES) {
-                disconnect("the disk has no space for a copy of " + info.bytes() + " bytes", REFUSED_NANOS);
+                disconnect(
+                        "the disk has no space for a copy of " + info.bytes() + " bytes; free some there",
+                        REFUSED_NANOS);
                 return;
             }
+            copy = new IncomingCopy(source.files(), source.directory(), info);
             node.copying();
             completeBefore = complete;
             complete = false;
-            copy = new IncomingCopy(source.files(), source.directory(), info);
             show(PrimaryStatus.Stage.COPYING, "");
             return;
         }
         adopt(accepted.manifest());
-        if (options.following().replaces()) {
+        if (following.replaces()) {
             // Nothing had to be replaced, and a later primary must ask again.
-            options.following().copied(options.following().completeAt()).keep(source.files(), source.directory());
+            keepCopied(following.completeAt());
         }
         if (accepted.hashSeed() != source.hashSeed()) {
             HashSeed.keep(source.files(), source.directory(), accepted.hashSeed());
             reopen();
             return;
         }
-        LOG.info("following {}", options.following().primary());
+        LOG.info("following {}", primary);
         show(PrimaryStatus.Stage.STREAMING, "");
     }
 
@@ -285,6 +290,12 @@ public final class Follower implements Closeable {
         if (!own.following(theirs.histories()).equals(own)) {
             source.manifest().change(present -> present.following(theirs.histories()));
         }
+    }
+
+    private void keepCopied(SequenceVector completeAt) throws IOException {
+        Following copied = following.copied(completeAt);
+        copied.keep(source.files(), source.directory());
+        following = copied;
     }
 
     private void reopen() {
@@ -316,7 +327,7 @@ public final class Follower implements Closeable {
                 from.manifest(),
                 from.hashSeed(),
                 time,
-                options.following().copied(from.completeAt()),
+                following.copied(from.completeAt()),
                 givenUp,
                 options.clock(),
                 options.random());
@@ -367,7 +378,7 @@ public final class Follower implements Closeable {
         }
         if (!complete && current) {
             // The sequences that the copy was announced with may not come: a primary can lose its last operations.
-            options.following().copied(source.sequences()).keep(source.files(), source.directory());
+            keepCopied(source.sequences());
             complete = true;
             node.complete();
         }

@@ -1,7 +1,9 @@
 package io.synap.replication.shipping;
 
+import io.synap.protocol.Slots;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * How a replica introduces itself, and recognizes its primary. Confined to one thread; each connection begins with
@@ -23,10 +25,11 @@ final class Greeting {
     /**
      * The replica's first message.
      *
+     * @param replaces whether it gives up data that the primary does not have
      * @param asks whether it only asks if it would be accepted
      * @throws IOException if the primary has another version
      */
-    Message.Hello answer(Message.Challenge from, boolean asks) throws IOException {
+    Message.Hello answer(Message.Challenge from, boolean replaces, boolean asks) throws IOException {
         if (from.version() != ReplicaFeed.VERSION) {
             throw new IOException("it speaks version " + from.version()
                     + " of the replication protocol, and this server version " + ReplicaFeed.VERSION
@@ -41,14 +44,22 @@ final class Greeting {
                 options.name(),
                 source.manifest().manifest().withSnapshots(List.of()),
                 source.sequences(),
-                options.following().replaces(),
+                IntStream.range(0, Slots.SHARDS)
+                        .mapToLong(source.machine()::time)
+                        .toArray(),
+                replaces,
                 options.clientPorts(),
                 asks);
     }
 
+    /** The connection has ended, so that no proof of it is valid any more. */
+    void end() {
+        nonce = new byte[0];
+    }
+
     /** @throws IOException if the server is not the right one to follow */
     void check(Message.Welcome accepted) throws IOException {
-        if (!options.secret().proves(accepted.proof(), "primary", nonce, challenge)) {
+        if (nonce.length == 0 || !options.secret().proves(accepted.proof(), "primary", nonce, challenge)) {
             throw new IOException("it does not know the secret of replication.secret_file");
         }
         List<String> path = List.of(accepted.path().split(" ", -1));

@@ -31,7 +31,9 @@ public final class Inquiry {
                         }
                         LockSupport.parkNanos(link, left);
                     }
-                    case Message.Challenge challenge -> channel.send(greeting.answer(challenge, true));
+                    case Message.Challenge challenge ->
+                        channel.send(
+                                greeting.answer(challenge, options.following().replaces(), true));
                     case Message.Refusal(boolean lasting, String reason) -> throw new IOException(reason);
                     case Message.Welcome accepted -> {
                         greeting.check(accepted);

@@ -14,6 +14,7 @@ sealed interface Message {
      * The replica describes its data.
      *
      * @param name names the replica in the primary's list
+     * @param times when the last operation of each shard was executed
      * @param replaces whether it gives up data that has nothing in common with the primary's
      * @param clientPorts where clients reach the replica
      * @param asks whether it only asks if it would be accepted
@@ -24,6 +25,7 @@ sealed interface Message {
             String name,
             Manifest manifest,
             SequenceVector sequences,
+            long[] times,
             boolean replaces,
             ClientPorts clientPorts,
             boolean asks)
@@ -49,7 +51,7 @@ sealed interface Message {
             ClientPorts clientPorts)
             implements Message {}
 
-    /** The primary refuses the replica; with a lasting reason, it must not try again by itself. */
+    /** The primary refuses the replica; with a lasting reason, it tries again only after a long pause. */
     record Refusal(boolean lasting, String reason) implements Message {}
 
     /** The next bytes of the snapshot. */

@@ -9,6 +9,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -98,9 +99,9 @@ final class MessageChannel implements Closeable {
                                 + hello.proof().length
                                 + name.length
                                 + manifest.length
-                                + VECTOR_BYTES);
+                                + 2 * VECTOR_BYTES);
                 put(put(put(put(frame, hello.nonce()), hello.proof()), name), manifest);
-                put(frame, hello.sequences()).put(flag(hello.replaces()));
+                put(put(frame, hello.sequences()), hello.times()).put(flag(hello.replaces()));
                 yield put(frame, hello.clientPorts()).put(flag(hello.asks()));
             }
             case Message.Welcome welcome -> {
@@ -139,6 +140,7 @@ final class MessageChannel implements Closeable {
                         text(frame),
                         manifest(frame),
                         sequences(frame),
+                        ofShards(frame),
                         frame.get() != 0,
                         ports(frame),
                         frame.get() != 0);
@@ -177,8 +179,12 @@ final class MessageChannel implements Closeable {
     }
 
     private static ByteBuffer put(ByteBuffer frame, SequenceVector sequences) {
-        for (long sequence : sequences.toArray()) {
-            frame.putLong(sequence);
+        return put(frame, sequences.toArray());
+    }
+
+    private static ByteBuffer put(ByteBuffer frame, long[] ofShards) {
+        for (long each : ofShards) {
+            frame.putLong(each);
         }
         return frame;
     }
@@ -220,11 +226,13 @@ final class MessageChannel implements Closeable {
     }
 
     private static SequenceVector sequences(ByteBuffer frame) {
-        long[] sequences = new long[Slots.SHARDS];
-        for (int shard = 0; shard < sequences.length; shard++) {
-            sequences[shard] = frame.getLong();
-        }
-        return SequenceVector.of(sequences);
+        return SequenceVector.of(ofShards(frame));
+    }
+
+    private static long[] ofShards(ByteBuffer frame) {
+        long[] numbers = new long[Slots.SHARDS];
+        Arrays.setAll(numbers, shard -> frame.getLong());
+        return numbers;
     }
 
     private static ClientPorts ports(ByteBuffer frame) {

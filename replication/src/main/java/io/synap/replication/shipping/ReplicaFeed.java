@@ -15,7 +15,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,7 +27,6 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaFeed implements Closeable {
     static final int VERSION = 1;
 
-    private static final Pattern NAME = Pattern.compile("[\\p{Graph}&&\\p{ASCII}]{1,100}");
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFeed.class);
 
     /** What was not sent yet is limited to this. */
@@ -76,7 +74,7 @@ public final class ReplicaFeed implements Closeable {
     private long included;
 
     private LogPosition told = LogPosition.START;
-    private long toldWritten;
+    private long toldWritten = ReplicaProgress.NOTHING;
     /** The log position up to which the replica was asked to sync. */
     private long syncAsked;
 
@@ -115,7 +113,7 @@ public final class ReplicaFeed implements Closeable {
      * @throws IOException if the link has ended, or must end
      */
     public long step() throws IOException {
-        for (Message next = channel.receive(); next != null; next = channel.receive()) {
+        for (Message next = channel.receive(); next != null && !over; next = channel.receive()) {
             heardNanos = timing.nanos().getAsLong();
             switch (next) {
                 case Message.Hello hello -> greet(hello);
@@ -133,16 +131,28 @@ public final class ReplicaFeed implements Closeable {
             return BEAT_NANOS;
         }
         beat();
-        if (snapshot != null) {
-            return sendSnapshot(snapshot);
-        }
         try {
+            if (snapshot != null) {
+                return sendSnapshot(snapshot);
+            }
             return follower == null ? BEAT_NANOS : sendLog(follower);
+        } catch (LogTrimmedException trimmed) {
+            return tooSlow();
         } catch (DamagedException damaged) {
             LOG.error("the log cannot be read for a replica, which receives a copy instead: {}", damaged.describe());
             replicas.needsCopy(Objects.requireNonNull(replica).name);
+            // The log after that copy must not begin before the damage.
+            source.log().requestSegment();
             throw damaged;
         }
+    }
+
+    private long tooSlow() {
+        dismiss(
+                true,
+                "the replica is too slow, and the log that it needs was deleted; it receives a copy later. If this"
+                        + " happens again, raise replication.log_bytes_max on the primary");
+        return 0;
     }
 
     /** Shows the replica that this server is alive, also while there is nothing to send or the rate is limited. */
@@ -158,15 +168,19 @@ public final class ReplicaFeed implements Closeable {
         if (replica != null) {
             throw new IOException("the replica has introduced itself twice");
         }
-        SequenceVector present = source.sequences();
-        SequenceVector common = source.manifest().manifest().common(present, hello.manifest(), hello.sequences());
-        Message.Refusal refusal = refusal(hello, present, common);
-        if (refusal != null) {
-            LOG.warn("the replica at {} is refused: {}", channel.link().peer(), refusal.reason());
-            channel.send(refusal);
-            over = true;
-            return;
+        switch (new Admission(source, replicas, options).decide(hello, nonce, channel.link())) {
+            case Admission.Refused(boolean lasting, String reason) -> dismiss(lasting, reason);
+            case Admission.Accepted accepted -> accept(hello, accepted.common());
         }
+    }
+
+    private void dismiss(boolean lasting, String reason) {
+        LOG.warn("the replica at {} is refused: {}", channel.link().peer(), reason);
+        channel.send(new Message.Refusal(lasting, reason));
+        over = true;
+    }
+
+    private void accept(Message.Hello hello, @Nullable SequenceVector common) throws IOException {
         if (hello.asks()) {
             welcome(hello, null, SequenceVector.ZERO);
             over = true;
@@ -175,19 +189,21 @@ public final class ReplicaFeed implements Closeable {
         boolean contained = common != null && common.equals(hello.sequences());
         boolean readable = !replicas.takesCopy(hello.name());
         LogFollower from = contained && readable ? follow(hello.sequences()) : null;
+        SequenceVector shared = common == null ? SequenceVector.ZERO : common;
+        // A replica that needs a copy right after one can have found it damaged.
+        boolean fresh = !readable || replicas.wasSentCopy(hello.name());
         ReplicaProgress opened = new ReplicaProgress(
                 hello.name(),
                 channel.link().peer(),
                 hello.clientPorts(),
                 from == null ? LogPosition.START : from.start(),
-                hello.sequences().total(),
+                shared.total(),
                 timing.stateMillis().getAsLong());
         replica = opened;
         replicas.opened(opened);
-        SequenceVector shared = common == null ? SequenceVector.ZERO : common;
         if (from == null) {
             snapshot = new SnapshotSender(
-                    source, hello.name(), !readable, options.wake(), chosen -> welcome(hello, chosen, shared));
+                    source, hello.name(), fresh, options.wake(), chosen -> welcome(hello, chosen, shared));
         } else {
             source.log().holds().hold(hello.name(), from.start().segment());
             welcome(hello, null, shared);
@@ -196,48 +212,6 @@ public final class ReplicaFeed implements Closeable {
             operationsBefore = hello.sequences().total();
             operationsSent = operationsBefore;
         }
-    }
-
-    /** Why the replica is refused; null if it is accepted. */
-    private Message.@Nullable Refusal refusal(
-            Message.Hello hello, SequenceVector present, @Nullable SequenceVector common) {
-        if (!options.secret().proves(hello.proof(), "replica", nonce, hello.nonce())) {
-            return new Message.Refusal(
-                    true, "the secret differs from the primary's; both need the same replication.secret_file");
-        }
-        if (!NAME.matcher(hello.name()).matches()) {
-            return new Message.Refusal(true, "its name must have 1 to 100 printable characters: replication.name");
-        }
-        if (replicas.isTaken(hello.name()) && !(hello.asks() && replicas.isSame(hello, channel.link()))) {
-            return new Message.Refusal(
-                    false, "another replica has the name " + hello.name() + "; replication.name sets one for each");
-        }
-        if (common == null && hello.sequences().total() > 0 && !hello.replaces()) {
-            return new Message.Refusal(
-                    true,
-                    "the replica has " + hello.sequences().total()
-                            + " operations of its own, which have nothing in common with the primary's data; start it"
-                            + " with an empty folder, or replace its data with './synap replica follow --replace'");
-        }
-        boolean sameHistory = source.manifest()
-                .manifest()
-                .history()
-                .id()
-                .equals(hello.manifest().history().id());
-        if (!sameHistory || hello.sequences().isWithin(present)) {
-            return null;
-        }
-        if (options.follows().getAsBoolean()) {
-            return new Message.Refusal(
-                    false, "the replica is ahead of it; it is a replica itself, and has to catch up first");
-        }
-        return hello.replaces()
-                ? null
-                : new Message.Refusal(
-                        true,
-                        "the replica has operations that its primary does not have, although their history is the"
-                                + " same: the primary's folder was replaced by an older one. Promote the replica, or"
-                                + " replace its data with './synap replica follow --replace'");
     }
 
     private @Nullable LogFollower follow(SequenceVector sequences) {
@@ -283,6 +257,9 @@ public final class ReplicaFeed implements Closeable {
     }
 
     private long sendSnapshot(SnapshotSender sender) throws IOException {
+        if (sender.isOutdated()) {
+            return tooSlow();
+        }
         for (int i = 0; i < FRAMES_PER_STEP; i++) {
             long pause = mayPause();
             if (pause > 0) {
@@ -295,6 +272,7 @@ public final class ReplicaFeed implements Closeable {
             if (bytes.length == 0) {
                 // The replica ends the link when it has everything. Ended here, it could lose what it has not read yet.
                 copySent = true;
+                Objects.requireNonNull(replica).copySent();
                 replicas.copied(true);
                 return BEAT_NANOS;
             }
@@ -368,8 +346,9 @@ public final class ReplicaFeed implements Closeable {
     }
 
     private void askForSync() {
-        long wanted = replicas.wantedOnDisk();
-        if (wanted > syncAsked && wanted <= toldWritten) {
+        // Earlier clients must not wait for what a later one has written.
+        long wanted = Math.min(replicas.wantedOnDisk(), toldWritten);
+        if (wanted > syncAsked) {
             syncAsked = wanted;
             channel.send(new Message.SyncWanted());
         }

@@ -6,6 +6,9 @@ import java.util.ArrayDeque;
 
 /** What one replica was sent, and what it has confirmed. Thread-safe. */
 final class ReplicaProgress {
+    /** Before every log position, also the first one of the process. */
+    static final long NOTHING = -1;
+
     /** The maximum number of messages that a replica has not confirmed. */
     private static final int UNCONFIRMED_MAX = 4096;
 
@@ -74,6 +77,7 @@ final class ReplicaProgress {
     private Confirmed applied;
     private Confirmed synced;
     private long heardMillis;
+    private boolean copySent;
     /** When the first operation was executed that was read but not sent; 0 if there is none. */
     private long unsentMillis;
 
@@ -83,7 +87,7 @@ final class ReplicaProgress {
         this.address = address;
         this.clientPorts = clientPorts;
         // It may lack operations before the start, so it counts as having nothing until it confirms a part.
-        Part nothing = new Part(start, 0, operations, nowMillis);
+        Part nothing = new Part(start, NOTHING, operations, nowMillis);
         this.applied = new Confirmed(nothing);
         this.synced = new Confirmed(nothing);
         this.heardMillis = nowMillis;
@@ -91,6 +95,19 @@ final class ReplicaProgress {
 
     synchronized void stage(ReplicaStatus.Stage now) {
         stage = now;
+    }
+
+    synchronized void copySent() {
+        copySent = true;
+    }
+
+    /** Whether it was sent a complete snapshot over this connection. */
+    synchronized boolean wasSentCopy() {
+        return copySent;
+    }
+
+    synchronized boolean isStreaming() {
+        return stage == ReplicaStatus.Stage.STREAMING;
     }
 
     synchronized boolean isConnected() {
@@ -134,8 +151,10 @@ final class ReplicaProgress {
 
     synchronized void confirmed(LogPosition appliedEnd, LogPosition syncedEnd, long nowMillis) {
         heardMillis = nowMillis;
-        applied.until(appliedEnd, nowMillis);
-        synced.until(syncedEnd, nowMillis);
+        if (isStreaming()) {
+            applied.until(appliedEnd, nowMillis);
+            synced.until(syncedEnd, nowMillis);
+        }
     }
 
     /** The position up to which its disk has the log. */
@@ -143,9 +162,9 @@ final class ReplicaProgress {
         return synced.last.end;
     }
 
-    /** Everything before this log position of the process is in its state, or on its disk; -1 if it is not connected. */
+    /** Everything before this log position of the process is in its state, or on its disk; {@link #NOTHING} if it is not connected. */
     synchronized long confirmed(boolean onDisk) {
-        return stage == ReplicaStatus.Stage.STREAMING ? (onDisk ? synced : applied).last.written : -1;
+        return isStreaming() ? (onDisk ? synced : applied).last.written : NOTHING;
     }
 
     synchronized ReplicaStatus status(long operations, long nowMillis, OperationLog log) {

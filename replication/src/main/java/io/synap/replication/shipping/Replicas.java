@@ -77,6 +77,15 @@ public final class Replicas {
         feeds = wake;
     }
 
+    /** The names of the replicas that receive the log and answer, and lack something before a log position of this process. */
+    public List<String> lacking(long position) {
+        long now = timing.stateMillis().getAsLong();
+        return all.values().stream()
+                .filter(each -> each.isStreaming() && each.isAlive(now) && each.confirmed(false) < position)
+                .map(each -> each.name)
+                .toList();
+    }
+
     public int connected() {
         return (int) all.values().stream().filter(ReplicaProgress::isConnected).count();
     }
@@ -124,6 +133,12 @@ public final class Replicas {
     /** Whether {@link #needsCopy} was called since the last time. */
     boolean takesCopy(String name) {
         return needingCopy.remove(name);
+    }
+
+    /** Whether the last connection of a replica has brought it a complete snapshot. */
+    boolean wasSentCopy(String name) {
+        ReplicaProgress last = all.get(name);
+        return last != null && last.wasSentCopy();
     }
 
     /** Whether a replica with this name is connected, and not just the rest of a connection that was cut. */

@@ -34,11 +34,12 @@ final class SnapshotSender implements Closeable {
 
     private @Nullable CompletableFuture<SnapshotInfo> fresh;
     private @Nullable StoredFile file;
+    private @Nullable SnapshotInfo opened;
     private long bytes;
     private long sent;
 
     /**
-     * @param mustBeFresh whether the log after the present snapshots cannot be read
+     * @param mustBeFresh whether the present snapshots, or the log after them, may be damaged
      * @param chosen is told the snapshot before its first bytes are read
      */
     SnapshotSender(Source source, String replica, boolean mustBeFresh, Runnable wake, Consumer<SnapshotInfo> chosen)
@@ -74,10 +75,16 @@ final class SnapshotSender implements Closeable {
             return false;
         }
         file = source.files().openForReading(info.path(source.directory()));
+        opened = info;
         bytes = info.bytes();
         LOG.info("replica {} receives snapshot {}, {} bytes", replica, info.number(), info.bytes());
         chosen.accept(info);
         return true;
+    }
+
+    /** Whether the log after the snapshot was deleted, so that the replica could not continue from it. */
+    boolean isOutdated() {
+        return opened != null && !source.log().oldest().isWithin(opened.sequences());
     }
 
     /** The next bytes; none at the end, and null while the snapshot is being taken. */

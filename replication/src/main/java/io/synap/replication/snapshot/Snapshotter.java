@@ -109,7 +109,7 @@ public final class Snapshotter implements AutoCloseable {
                 ? found.histories().getFirst().startedMillis()
                 : found.snapshots().getFirst().takenMillis();
         long waitedMillis = Math.clamp(clock.millis() - sinceMillis, 0, options.intervalMillis());
-        this.lastNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(waitedMillis);
+        this.lastNanos = nanos() - TimeUnit.MILLISECONDS.toNanos(waitedMillis);
         this.nextNumber = manifest.manifest().snapshots().stream()
                         .mapToLong(SnapshotInfo::number)
                         .max()
@@ -256,15 +256,20 @@ public final class Snapshotter implements AutoCloseable {
         return null;
     }
 
+    /** Without threads, only the given clock decides what happens. */
+    private long nanos() {
+        return log.isStepped() ? TimeUnit.MILLISECONDS.toNanos(clock.millis()) : System.nanoTime();
+    }
+
     private boolean isDue() {
         long grown = log.storedBytes() - logBytesBefore;
         long retryNanos = RETRY_NANOS * Math.min(failuresInARow, RETRY_PAUSES_MAX);
         return grown >= options.logBytes()
                 || makesRoom(grown)
-                || (retryNanos > 0 && System.nanoTime() - lastNanos >= retryNanos)
+                || (retryNanos > 0 && nanos() - lastNanos >= retryNanos)
                 || (options.intervalMillis() > 0
                         && log.appended() != appendedBefore
-                        && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastNanos) >= options.intervalMillis());
+                        && TimeUnit.NANOSECONDS.toMillis(nanos() - lastNanos) >= options.intervalMillis());
     }
 
     /**
@@ -275,7 +280,7 @@ public final class Snapshotter implements AutoCloseable {
     private boolean makesRoom(long grown) {
         if (log.room() != LogRoom.ENOUGH) {
             boolean changed = lastFailure == null || log.appended() != appendedBefore;
-            return changed && System.nanoTime() - lastNanos >= FULL_PAUSE_NANOS;
+            return changed && nanos() - lastNanos >= FULL_PAUSE_NANOS;
         }
         long free = freeBytes();
         return grown >= SMALL_LOG_BYTES && grown > free / 2 && lastBytes < free;
@@ -315,7 +320,7 @@ public final class Snapshotter implements AutoCloseable {
             // Also after a failure, so that the next attempt does not follow at once.
             logBytesBefore = bytesNow;
             appendedBefore = appendedNow;
-            lastNanos = System.nanoTime();
+            lastNanos = nanos();
             running = false;
         }
     }

@@ -16,6 +16,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A file system in memory that can simulate a power cut. Thread-safe, with a single lock.
@@ -191,11 +192,11 @@ public final class SimulatedFiles implements FileStore {
         writesUntilCut = operations;
     }
 
-    /** The number of writes, syncs, renames and deletions so far. */
     public synchronized boolean hasPower() {
         return powered;
     }
 
+    /** The number of writes, syncs, renames and deletions so far. */
     public synchronized long writes() {
         return writes;
     }
@@ -274,6 +275,29 @@ public final class SimulatedFiles implements FileStore {
     /** Changes one bit of a file, durably. */
     public synchronized void flip(Path file, long bit) {
         Objects.requireNonNull(names.get(file)).flip(bit);
+    }
+
+    /**
+     * Changes a random bit of a segment or a snapshot.
+     *
+     * @param sizes up to where some of these files may be changed
+     * @return what changes it back; null if nothing was changed
+     */
+    public synchronized @Nullable Runnable flipAny(Path directory, Map<Path, Long> sizes, Random random)
+            throws IOException {
+        List<Path> stored = list(directory).stream()
+                .filter(file -> file.endsWith(".segment") || file.endsWith(".snapshot"))
+                .map(directory::resolve)
+                .filter(file -> sizes.getOrDefault(file, 1L) > 0)
+                .toList();
+        if (stored.isEmpty()) {
+            return null;
+        }
+        Path file = stored.get(random.nextInt(stored.size()));
+        long bit = random.nextLong(8 * sizes.getOrDefault(file, (long) content(file).length));
+        var changed = Objects.requireNonNull(names.get(file));
+        changed.flip(bit);
+        return () -> changed.flip(bit);
     }
 
     public synchronized byte[] content(Path file) {

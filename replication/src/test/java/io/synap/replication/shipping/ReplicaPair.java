@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -50,14 +51,29 @@ final class ReplicaPair implements AutoCloseable {
 
     private final Timing timing = new Timing(() -> System.nanoTime() + aheadNanos, System::currentTimeMillis);
     private @Nullable ReplicaFeed feed;
+    private List<Message> greeting = List.of();
 
     ReplicaPair(long seed) throws IOException {
         random = new Random(seed);
-        primary = new TestNode(
-                TestNode.DIRECTORY, primaryFiles, TestNode.options(FsyncPolicy.EVERYSEC), random.nextLong());
-        replicas = new Replicas(source(primary, 1), timing);
+        openPrimary(primaryFiles);
         replica = open();
         follower = follow();
+    }
+
+    void openPrimary(SimulatedFiles files) throws IOException {
+        primary = new TestNode(TestNode.DIRECTORY, files, TestNode.options(FsyncPolicy.EVERYSEC), random.nextLong());
+        replicas = new Replicas(source(primary, 1), timing);
+    }
+
+    void reopenPrimary(SimulatedFiles files) throws IOException {
+        cut();
+        primary.close();
+        openPrimary(files);
+    }
+
+    /** Instead of the primary, something answers that sends these messages. */
+    void greetsWith(Message... messages) {
+        greeting = List.of(messages);
     }
 
     private Source source(TestNode node, long seed) {
@@ -98,6 +114,10 @@ final class ReplicaPair implements AutoCloseable {
 
     private Link connect() {
         MemoryLink[] ends = MemoryLink.pair("replica", "primary");
+        if (!greeting.isEmpty()) {
+            greeting.forEach(new MessageChannel(ends[1])::send);
+            return ends[0];
+        }
         byte[] nonce = new byte[32];
         random.nextBytes(nonce);
         feed = new ReplicaFeed(
@@ -127,7 +147,10 @@ final class ReplicaPair implements AutoCloseable {
     void step() {
         long wait = follower.step();
         ReplicaFeed open = feed;
-        if (open != null) {
+        if (open == null) {
+            // The replica waits before it connects again.
+            aheadNanos += wait;
+        } else {
             try {
                 wait = Math.min(wait, open.step());
                 if (open.isOver()) {

@@ -3,7 +3,10 @@ package io.synap.replication.shipping;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.replication.TestNode;
+import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.SegmentNames;
 import java.io.IOException;
@@ -235,6 +238,158 @@ class ShippingTest {
             pair.runUntil(() -> pair.follower.status().problem().contains("secret"));
             assertThat(pair.shown).isTrue();
             assertThat(pair.isSame()).isTrue();
+        }
+    }
+
+    @Test
+    void aReplicaDoesNotCountForEarlierRunsBeforeItHasTheirOperations() throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(14)) {
+            pair.primary.set(1, "first", text(1));
+            pair.runUntil(() -> pair.shown && pair.isSame());
+            pair.cut();
+            pair.primary.set(1, "before the restart", text(2));
+            pair.reopenPrimary(pair.primaryFiles);
+
+            pair.runUntil(() -> {
+                boolean counts = pair.replicas.having(0, false) == 1;
+                assertThat(!counts || pair.isSame()).isTrue();
+                return counts;
+            });
+        }
+    }
+
+    @Test
+    void aPrimaryThatContinuesFromOlderFilesIsNotFollowed() throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(15)) {
+            pair.primary.set(1, "first", text(1));
+            pair.primary.close();
+            SimulatedFiles older = pair.primaryFiles.copy();
+            pair.openPrimary(pair.primaryFiles);
+            pair.primary.set(1, "only in the replica", text(2));
+            pair.runUntil(() -> pair.shown && pair.isSame());
+
+            pair.reopenPrimary(older);
+            pair.runUntil(() -> pair.follower.status().problem().contains("replaced by an older one"));
+
+            // The primary overtakes the replica, so that the sequences do not show the difference any more.
+            pair.primary.passTime(60_000);
+            pair.primary.set(1, "other", text(3));
+            assertThat(pair.primary.awaitSynced(pair.primary.set(1, "more", text(4))))
+                    .isTrue();
+            pair.reopenReplica();
+            pair.runUntil(() -> pair.follower.status().problem().contains("replaced by an older one"));
+
+            pair.replaces = true;
+            pair.reopenReplica();
+            pair.runUntil(() -> pair.shown && pair.isSame());
+        }
+    }
+
+    @Test
+    void aReplicaDoesNotReturnToAPrimaryThatWasReplaced() throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(16)) {
+            pair.primary.set(1, "first", text(1));
+            pair.runUntil(() -> pair.shown && pair.isSame());
+            pair.cut();
+            var _ = pair.replica.persistence().promote();
+            pair.replica.set(1, "of the later primary", text(2));
+            pair.reopenReplica();
+
+            pair.runUntil(() -> pair.follower.status().problem().contains("replaced by another primary"));
+            assertThat(pair.copies).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void aDamagedSnapshotIsSentOnlyOnce() throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(17)) {
+            pair.primary.set(1, "first", new byte[5_000]);
+            Path snapshot =
+                    pair.primary.persistence().snapshots().snapshotNow().join().path(TestNode.DIRECTORY);
+            pair.primaryFiles.flip(snapshot, pair.primaryFiles.content(snapshot).length * 4L);
+
+            pair.runUntil(() -> pair.shown && pair.isSame());
+
+            assertThat(pair.copies).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void damageInThePresentSegmentNeedsOnlyOneCopy() throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(18)) {
+            pair.primary.set(1, "first", text(1));
+            pair.runUntil(() -> pair.shown && pair.isSame());
+            pair.cut();
+            assertThat(pair.primary.awaitSynced(pair.primary.set(1, "damaged", new byte[500])))
+                    .isTrue();
+            LogPosition end = pair.primary.log().storedEnd();
+            pair.primaryFiles.flip(SegmentNames.path(TestNode.DIRECTORY, end.segment()), (end.offset() - 300) * 8);
+
+            pair.runUntil(() -> pair.shown && pair.isSame());
+            pair.primary.set(1, "later", text(2));
+            pair.runUntil(pair::isSame);
+
+            assertThat(pair.copies).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void theLogIsKeptForACopyUpToALimit() throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(19)) {
+            for (int i = 0; i < 60; i++) {
+                pair.primary.set(1, "large" + i, new byte[5_000]);
+            }
+            pair.rate = 1_000;
+            pair.runUntil(() -> pair.copies == 1);
+            pair.aheadNanos += TimeUnit.SECONDS.toNanos(2);
+            pair.step();
+            SequenceVector needed = pair.primary
+                    .persistence()
+                    .manifest()
+                    .manifest()
+                    .snapshots()
+                    .getFirst()
+                    .sequences();
+
+            writeSnapshots(pair);
+            assertThat(pair.primary.log().oldest().isWithin(needed)).isTrue();
+            assertThat(pair.replicas.status().getFirst().applied().operations()).isGreaterThan(100);
+
+            pair.primary.log().holds().limit(1_000);
+            writeSnapshots(pair);
+            pair.runUntil(() -> pair.follower.status().problem().contains("replication.log_bytes_max"));
+
+            pair.rate = 0;
+            pair.runUntil(() -> pair.shown && pair.isSame());
+        }
+    }
+
+    /** After these, the primary itself needs nothing of its earlier log. */
+    private static void writeSnapshots(ReplicaPair pair) {
+        for (int snapshot = 0; snapshot < 3; snapshot++) {
+            for (int i = 0; i < 100; i++) {
+                pair.primary.set(1, "key", new byte[2_000]);
+            }
+            var _ = pair.primary.persistence().snapshots().snapshotNow().join();
+        }
+    }
+
+    @Test
+    void nothingIsAppliedFromAServerThatHasNotProvedTheSecret() throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(20)) {
+            pair.greetsWith(
+                    new Message.Challenge(ReplicaFeed.VERSION, new byte[32]), new Message.LogBytes(new byte[1]));
+
+            pair.runUntil(() -> pair.follower.status().problem().contains("unexpected message"));
+        }
+    }
+
+    @Test
+    void aPrimaryOfAnotherVersionIsNotFollowed() throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(21)) {
+            pair.greetsWith(new Message.Challenge(ReplicaFeed.VERSION + 1, new byte[32]));
+
+            pair.runUntil(() -> pair.follower.status().problem().contains("both need the same version"));
         }
     }
 

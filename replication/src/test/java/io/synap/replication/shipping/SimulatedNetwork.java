@@ -11,8 +11,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Links with virtual time. Frames are delayed; a link can be cut, lose everything in one direction, or deliver a frame twice
- * or damaged. Confined to one thread.
+ * Links with virtual time. Frames are delayed; a link can be cut, lose everything in one direction, or deliver a frame twice,
+ * late or damaged. Confined to one thread.
  */
 final class SimulatedNetwork {
     @SuppressWarnings("ArrayRecordComponent") // Frames are never compared.
@@ -73,15 +73,15 @@ final class SimulatedNetwork {
         silent.clear();
     }
 
-    /** A frame on its way arrives twice, changed, or never. */
-    void disturb() {
+    /** A frame on its way arrives twice, changed, after the next one, or never. Returns whether there was one. */
+    boolean disturb() {
         List<End> busy = ends.stream().filter(end -> !end.arriving.isEmpty()).toList();
         if (busy.isEmpty()) {
-            return;
+            return false;
         }
         End end = busy.get(random.nextInt(busy.size()));
         Frame frame = end.arriving.remove();
-        switch (random.nextInt(3)) {
+        switch (random.nextInt(4)) {
             case 0 -> {
                 end.arriving.addFirst(frame);
                 end.arriving.addFirst(frame);
@@ -91,10 +91,12 @@ final class SimulatedNetwork {
                 damaged[random.nextInt(damaged.length)] ^= (byte) (1 << random.nextInt(8));
                 end.arriving.addFirst(new Frame(frame.arrives, damaged));
             }
+            case 2 -> end.overtaken = frame;
             default -> {
                 // It is lost.
             }
         }
+        return true;
     }
 
     /** One end of a link. */
@@ -103,6 +105,9 @@ final class SimulatedNetwork {
         private final String peer;
         private final boolean forges;
         private final ArrayDeque<Frame> arriving = new ArrayDeque<>();
+        /** Arrives after the next frame. */
+        private @Nullable Frame overtaken;
+
         private @Nullable End other;
         private boolean closed;
 
@@ -137,7 +142,12 @@ final class SimulatedNetwork {
         public byte @Nullable [] receive() throws IOException {
             Frame next = arriving.peek();
             if (next != null && next.arrives <= nanos) {
-                return arriving.remove().bytes;
+                arriving.remove();
+                if (overtaken != null) {
+                    arriving.addFirst(overtaken);
+                    overtaken = null;
+                }
+                return next.bytes;
             }
             if (closed) {
                 throw new IOException("the connection was closed");

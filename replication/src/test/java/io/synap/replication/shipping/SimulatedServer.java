@@ -22,7 +22,9 @@ import io.synap.replication.files.SimulatedFiles;
 import io.synap.replication.history.History;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.RecordBuilder;
+import io.synap.replication.log.SegmentNames;
 import io.synap.replication.snapshot.Manifest;
 import io.synap.replication.snapshot.ManifestKeeper;
 import io.synap.replication.snapshot.SnapshotOptions;
@@ -35,8 +37,10 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A server of a {@link Simulation}: the real engine, log and replication on a simulated disk. Confined to one thread. */
@@ -59,6 +63,10 @@ final class SimulatedServer {
     private final Simulation world;
     private final Random random;
     private final NativeBuffer encoded = new NativeBuffer(64 << 10);
+    private final RecordBuilder record = new RecordBuilder();
+    /** Each lets the disk return the right bit again. */
+    private final List<Runnable> misread = new ArrayList<>();
+
     private final Outcome outcome = new Outcome();
     private final List<ReplicaFeed> feeds = new ArrayList<>();
     private String configured;
@@ -72,6 +80,7 @@ final class SimulatedServer {
     private @Nullable Source fed;
     private boolean restartWanted;
     private boolean damaged;
+    private boolean wiped;
     Role role = Role.LOADING;
     long pausedUntil;
 
@@ -236,6 +245,8 @@ final class SimulatedServer {
     }
 
     private void release() {
+        misread.forEach(Runnable::run);
+        misread.clear();
         world.network.cut(name);
         for (ReplicaFeed feed : feeds) {
             close(feed);
@@ -254,8 +265,8 @@ final class SimulatedServer {
     }
 
     /** As the command of an administrator. */
-    void follow(String primary) throws IOException {
-        Following.at(files, DIRECTORY, configured).changed(primary, false).keep(files, DIRECTORY);
+    void follow(String primary, boolean replace) throws IOException {
+        Following.at(files, DIRECTORY, configured).changed(primary, replace).keep(files, DIRECTORY);
         restartWanted = true;
     }
 
@@ -273,15 +284,29 @@ final class SimulatedServer {
 
     /** Changes one bit of a segment or a snapshot. */
     void damage() throws IOException {
-        List<String> stored = files.list(DIRECTORY).stream()
-                .filter(file -> file.endsWith(".segment") || file.endsWith(".snapshot"))
-                .toList();
-        if (stored.isEmpty()) {
-            return;
+        damaged |= files.flipAny(DIRECTORY, Map.of(), random) != null;
+    }
+
+    /** As {@link #damage}, until the server stops. */
+    void misread() throws IOException {
+        LogPosition end = persistence().log().storedEnd();
+        // Nothing after the end of the log, because that is still written.
+        Map<Path, Long> sizes = Map.of(
+                SegmentNames.path(DIRECTORY, end.segment()),
+                end.offset(),
+                SegmentNames.path(DIRECTORY, end.segment() + 1),
+                0L);
+        Runnable undo = files.flipAny(DIRECTORY, sizes, random);
+        if (undo != null) {
+            misread.add(undo);
         }
-        Path file = DIRECTORY.resolve(stored.get(random.nextInt(stored.size())));
-        files.flip(file, random.nextInt(files.content(file).length * 8));
-        damaged = true;
+    }
+
+    /** Whether that server refuses it, because its history is a later one. */
+    boolean hasLaterHistoryThan(SimulatedServer primary) {
+        return follower != null
+                && follower.status().address().equals(primary.name)
+                && follower.status().problem().contains("replaced by another primary");
     }
 
     boolean isDamaged() {
@@ -291,8 +316,13 @@ final class SimulatedServer {
     /** Its disk was replaced by an empty one. */
     void wipe() {
         damaged = false;
+        wiped = true;
         files = new SimulatedFiles();
-        world.replaced(this);
+    }
+
+    /** Whether it has got no copy since its disk was replaced. */
+    boolean isWiped() {
+        return wiped;
     }
 
     /** Whether an administrator has told it to follow that server. */
@@ -378,28 +408,38 @@ final class SimulatedServer {
 
     // --- Requests ---
 
-    /** Executes a request as the primary does; what it wrote, or null if it changed nothing. */
+    /** Executes a request as the primary does, as one record; the last thing that it wrote, or null if it changed nothing. */
     @Nullable
-    Written write(Operation operation) {
-        long target = encoded.ensure(OperationCodec.encodedLengthMax(operation), 0);
-        int length = OperationCodec.encode(operation, target);
-        if (!persistence().log().hasRoom(length + 100L)) {
+    Written write(Operation... operations) {
+        long bytes = Stream.of(operations)
+                .mapToLong(OperationCodec::encodedLengthMax)
+                .sum();
+        if (!persistence().log().hasRoom(bytes + 100L)) {
             return null;
         }
-        int index = Slots.shardOf(EncodedOperation.key(target), EncodedOperation.keyLength(target));
-        return apply(index, target, length);
+        long target = encoded.ensure(bytes, 0);
+        record.begin(now());
+        Shard last = null;
+        for (Operation each : operations) {
+            int length = OperationCodec.encode(each, target);
+            Shard shard =
+                    engine().shard(Slots.shardOf(EncodedOperation.key(target), EncodedOperation.keyLength(target)));
+            if (apply(shard, target)) {
+                record.add(shard.index(), shard.sequence(), target, length);
+                last = shard;
+            }
+            target += length;
+        }
+        return last == null
+                ? null
+                : new Written(last.index(), last.sequence(), persistence().log().append(record));
     }
 
-    private @Nullable Written apply(int index, long operation, int length) {
-        Shard shard = engine().shard(index);
+    private boolean apply(Shard shard, long operation) {
         shard.lock();
         try {
             shard.apply(operation, now(), outcome, ValueSink.NONE);
-            if (!outcome.applied()) {
-                return null;
-            }
-            long position = persistence().log().append(index, shard.sequence(), shard.time(), operation, length);
-            return new Written(index, shard.sequence(), position);
+            return outcome.applied();
         } finally {
             shard.unlock();
         }
@@ -412,16 +452,10 @@ final class SimulatedServer {
             if (shard.nextDeadline() <= now() && persistence().log().hasRoom(100)) {
                 long target = encoded.address();
                 int length = OperationCodec.encode(new SystemOperation.Advance(ADVANCED_MAX), target);
-                shard.lock();
-                try {
-                    shard.apply(target, now(), outcome, ValueSink.NONE);
-                    if (outcome.applied()) {
-                        long done = world.bug == PlantedBug.ADVANCE_WITH_ANOTHER_LIMIT ? 1 : ADVANCED_MAX;
-                        length = OperationCodec.encode(new SystemOperation.Advance(done), target);
-                        var _ = persistence().log().append(index, shard.sequence(), shard.time(), target, length);
-                    }
-                } finally {
-                    shard.unlock();
+                if (apply(shard, target)) {
+                    long done = world.bug == PlantedBug.ADVANCE_WITH_ANOTHER_LIMIT ? 1 : ADVANCED_MAX;
+                    length = OperationCodec.encode(new SystemOperation.Advance(done), target);
+                    var _ = persistence().log().append(index, shard.sequence(), shard.time(), target, length);
                 }
             }
         }
@@ -450,12 +484,14 @@ final class SimulatedServer {
         @Override
         public void complete() {
             role = Role.REPLICA;
+            wiped = false;
+            world.checkConfirmed(SimulatedServer.this);
         }
 
         @Override
         public void reopen() {
             restartWanted = true;
-            world.replaced(SimulatedServer.this);
+            world.note(name + " has other data");
         }
 
         @Override

@@ -26,6 +26,7 @@ final class Simulation implements AutoCloseable {
     private static final long SECOND = 1_000_000_000L;
     private static final long FAULTS_NANOS_MIN = 60 * SECOND;
     private static final int FAULTS_MIN = 20;
+    private static final int STEPS_PER_FAULT = 75;
     private static final int OPERATIONS_MIN = 500;
     private static final long CALM_NANOS_MAX = 180 * SECOND;
     private static final int EVENTS_MAX = 60;
@@ -34,7 +35,7 @@ final class Simulation implements AutoCloseable {
     /** A state of a shard: the history in which its last operation was executed, and its sequence. */
     private record Moment(HistoryId history, int shard, long sequence) {}
 
-    /** A write whose client waits until all replicas have it on their disk. */
+    /** A write whose client waits until all servers have it on their disk. */
     private record Awaited(SimulatedServer primary, long position, Moment moment) {}
 
     final PlantedBug bug;
@@ -47,8 +48,6 @@ final class Simulation implements AutoCloseable {
     private final Map<SimulatedServer, long[]> checked = new HashMap<>();
     private final List<Awaited> awaited = new ArrayList<>();
     private final List<Moment> confirmed = new ArrayList<>();
-    /** How many of the confirmed writes came before a server's data was replaced. */
-    private final Map<SimulatedServer, Integer> replacedAt = new HashMap<>();
 
     /** What happened last, for the message of a failure. */
     private final ArrayDeque<String> events = new ArrayDeque<>();
@@ -99,9 +98,8 @@ final class Simulation implements AutoCloseable {
     private void runAll() throws IOException {
         while (network.nanos() < FAULTS_NANOS_MIN || faults < FAULTS_MIN || operations < OPERATIONS_MIN) {
             step();
-            if (random.nextInt(90) == 0) {
+            if (random.nextInt(STEPS_PER_FAULT) == 0 && fail()) {
                 faults++;
-                fail();
             }
         }
         calm = true;
@@ -143,7 +141,9 @@ final class Simulation implements AutoCloseable {
             return;
         }
         operations++;
-        SimulatedServer.Written written = server.write(workload.next(server.now()));
+        SimulatedServer.Written written = random.nextInt(20) == 0
+                ? server.write(workload.set(0), workload.set(1))
+                : server.write(workload.next(server.now()));
         if (written != null && random.nextInt(4) == 0) {
             awaited.add(new Awaited(server, written.position(), moment(server, written.shard(), written.sequence())));
         }
@@ -151,30 +151,36 @@ final class Simulation implements AutoCloseable {
 
     // --- Faults ---
 
-    private void fail() throws IOException {
+    /** Returns whether the fault has found something to affect. */
+    private boolean fail() throws IOException {
         SimulatedServer server = servers.get(random.nextInt(servers.size()));
-        SimulatedServer other = servers.get(random.nextInt(servers.size()));
+        SimulatedServer other = servers.get((servers.indexOf(server) + 1 + random.nextInt(2)) % servers.size());
+        if (!server.isUp()) {
+            return false;
+        }
         int which = random.nextInt(13);
         note("fault " + which + " of " + server.name + " " + other.name);
+        boolean happened = true;
         switch (which) {
             case 0, 1 -> server.crash(false);
             case 2, 3 -> server.crash(true);
-            case 4 -> server.pausedUntil = network.nanos() + random.nextInt(30) * SECOND;
+            case 4 -> server.pausedUntil = network.nanos() + (1 + random.nextInt(30)) * SECOND;
             case 5 -> network.cut(server.name);
             case 6 -> network.silence(server.name, other.name);
             case 7 -> {
                 network.silence(server.name, other.name);
                 network.silence(other.name, server.name);
             }
-            case 8 -> network.disturb();
+            case 8 -> happened = network.disturb();
             case 9 -> server.jumpClock();
-            case 12 -> rot(server);
             case 10 -> fillOrBreak(server);
-            default -> handOver(server);
+            case 11 -> happened = handOver(server);
+            default -> rot(server);
         }
         if (bug == PlantedBug.LOG_TRIMMED_TOO_EARLY && leader.isUp()) {
             leader.persistence().log().trim(leader.persistence().source(0).sequences());
         }
+        return happened;
     }
 
     /** The disk is full for copies and snapshots, or a sync fails, until the server is repaired. */
@@ -183,30 +189,37 @@ final class Simulation implements AutoCloseable {
             server.files.fillUpFor(path ->
                     path.toString().contains("incoming") || path.toString().contains("writing"));
         } else {
-            server.files.failSyncs(path -> path.toString().endsWith(".log"));
+            server.files.failSyncs(path -> path.toString().endsWith(".segment"));
         }
     }
 
-    /** A bit of a stored file changes while a replica is down. An administrator gives it an empty disk if it does not start. */
+    /**
+     * A bit of a stored file changes. A replica is down meanwhile, and an administrator gives it an empty disk if it does not
+     * start. The primary reads the wrong bit until it stops.
+     */
     private void rot(SimulatedServer server) throws IOException {
-        if (server != leader) {
+        if (server == leader) {
+            server.misread();
+        } else {
             server.crash(false);
             server.damage();
         }
     }
 
-    /** An administrator promotes a replica, whether or not the primary still runs. */
-    private void handOver(SimulatedServer next) throws IOException {
-        if (next.isUp() && next.role == SimulatedServer.Role.REPLICA && next.pausedUntil <= network.nanos()) {
-            checkConfirmed(next);
-            try {
-                next.promote();
-                leader = next;
-                note(next.name + " is promoted: " + describe());
-            } catch (IOException full) {
-                next.crash(false);
-            }
+    /** An administrator promotes a replica, whether or not the primary still runs. Returns whether one could be. */
+    private boolean handOver(SimulatedServer next) {
+        if (next.role != SimulatedServer.Role.REPLICA || next.pausedUntil > network.nanos()) {
+            return false;
         }
+        checkConfirmed(next);
+        try {
+            next.promote();
+            leader = next;
+            note(next.name + " is promoted: " + describe());
+        } catch (IOException full) {
+            next.crash(false);
+        }
+        return true;
     }
 
     /** An administrator starts what has stopped, and lets every server follow the primary. */
@@ -223,7 +236,10 @@ final class Simulation implements AutoCloseable {
                 // Sometimes a replica of a replica.
                 boolean direct = calm || random.nextInt(4) > 0;
                 String primary = direct ? leader.name : servers.get(random.nextInt(servers.size())).name;
-                start(each, () -> each.follow(primary));
+                start(each, () -> each.follow(primary, false));
+            } else if (each.pausedUntil <= network.nanos() && each.hasLaterHistoryThan(leader)) {
+                // Its promotion has failed half-way.
+                start(each, () -> each.follow(leader.name, true));
             } else if (calm) {
                 each.files.fillUpFor(path -> false);
                 each.files.failSyncs(path -> false);
@@ -262,12 +278,6 @@ final class Simulation implements AutoCloseable {
         SimulatedNetwork.End[] ends = network.connect(replica.name, primary);
         to.accept(ends[1]);
         return ends[0];
-    }
-
-    /** What replicas had confirmed earlier does not bind this one any more, because it has other data. */
-    void replaced(SimulatedServer server) {
-        note(server.name + " has other data");
-        replacedAt.put(server, confirmed.size());
     }
 
     // --- Checks ---
@@ -328,7 +338,8 @@ final class Simulation implements AutoCloseable {
                     .orElseThrow();
             if (status.stage() == ReplicaStatus.Stage.STREAMING && replica.isStreaming(leader)) {
                 long real = operations - operationsOf(replica);
-                if (status.applied().operations() < real) {
+                if (status.applied().operations() < real
+                        || status.synced().operations() < status.applied().operations()) {
                     throw new AssertionError("%s lags by %d operations, and %d are reported"
                             .formatted(replica.name, real, status.applied().operations()));
                 }
@@ -345,7 +356,8 @@ final class Simulation implements AutoCloseable {
         if (!write.primary.isUp() || write.primary != leader) {
             return true;
         }
-        boolean everywhere = leader.replicas().having(write.position, true) == servers.size() - 1;
+        boolean everywhere = leader.persistence().log().synced() >= write.position
+                && leader.replicas().having(write.position, true) == servers.size() - 1;
         if (everywhere) {
             note("all have " + write.moment);
             confirmed.add(write.moment);
@@ -353,12 +365,15 @@ final class Simulation implements AutoCloseable {
         return everywhere;
     }
 
-    /** A server has everything that all replicas had confirmed as stored, also after a power cut. */
+    /** A server that shows data has everything that all had confirmed as stored, also after a power cut or a copy. */
     void checkConfirmed(SimulatedServer server) {
-        for (int i = replacedAt.getOrDefault(server, 0); i < confirmed.size(); i++) {
-            Moment write = confirmed.get(i);
+        if (server.role == SimulatedServer.Role.LOADING || server.isWiped()) {
+            return;
+        }
+        for (Moment write : confirmed) {
             long present = server.engine().shard(write.shard).sequence();
-            if (present < write.sequence) {
+            if (present < write.sequence
+                    || !moment(server, write.shard, write.sequence).equals(write)) {
                 throw new AssertionError(server.name + " has lost a write that every replica had stored: " + write
                         + ", it is at " + present);
             }
@@ -380,7 +395,15 @@ final class Simulation implements AutoCloseable {
                 }
             }
         }
-        return true;
+        // The reported lag must end too.
+        return leader.replicas().status().stream()
+                .allMatch(
+                        each -> each.applied().equals(Lag.NONE) && each.synced().equals(Lag.NONE));
+    }
+
+    /** What happened last. */
+    List<String> events() {
+        return List.copyOf(events);
     }
 
     private String describe() {

@@ -1,21 +1,25 @@
 package io.synap.replication.shipping;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.replication.Seeds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class SimulationTest {
-    private static final int SEEDS = 100;
+    private static final int SEEDS = 200;
     private static final int SEEDS_FOR_A_BUG = 400;
 
-    private static void run(long seed, PlantedBug bug) {
+    /** Returns what happened last. */
+    private static List<String> run(long seed, PlantedBug bug) {
         try (Simulation simulation = new Simulation(seed, bug)) {
             simulation.run();
+            return simulation.events();
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -35,6 +39,12 @@ class SimulationTest {
                     }
                 })
                 .as("no seed finds %s", bug)
-                .isNotNull();
+                .isInstanceOf(AssertionError.class)
+                .hasMessageFindingMatch(bug.finding);
+    }
+
+    @Test
+    void aSeedRepeatsExactly() {
+        assertThat(run(7, PlantedBug.NONE)).isNotEmpty().isEqualTo(run(7, PlantedBug.NONE));
     }
 }

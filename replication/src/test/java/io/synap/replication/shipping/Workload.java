@@ -45,6 +45,11 @@ public final class Workload {
         return random.nextInt(5) == 0 ? inSession(operation) : operation;
     }
 
+    /** A part of a command that sets several keys at once. */
+    Operation set(int part) {
+        return new KvOperation.Set(name("part" + part), value(), new Expiry.None(), new Condition.Always(), false);
+    }
+
     /** Sometimes a request is sent again. */
     private Operation inSession(Operation operation) {
         long number = random.nextInt(3) == 0 ? Math.max(1, requests - 1) : ++requests;

@@ -39,9 +39,10 @@ final class ServerCommand implements Callable<Integer> {
         var _ = Thread.ofPlatform().name("synap-native").daemon().start(NativeFunctions::link);
         LoadedConfig loaded = options.loadWithPlaces();
         Logging.start(loaded.config().withListener().logging(), Version.current());
+        // First, because the signal would end a server that loads its data.
+        HangupSignal.reload(() -> running);
         SynapServer server = start(loaded);
         running = server;
-        HangupSignal.reload(() -> running);
         Thread hook = Thread.ofPlatform().name("synap-stop").unstarted(this::stopRunning);
         Runtime.getRuntime().addShutdownHook(hook);
         Logging.started();

@@ -5,10 +5,11 @@ import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.node.Leadership.Server;
 import io.synap.server.node.Node;
-import io.synap.server.socket.LeaderRoute;
+import io.synap.server.relay.LeaderRoute;
+import io.synap.server.relay.Tunnel;
 import io.synap.server.socket.TcpKeepAlive;
-import io.synap.server.socket.Tunnel;
 import io.synap.server.tls.PeerTls;
+import io.synap.server.tracing.RequestSpan;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -177,6 +178,10 @@ final class LeaderRequests {
         options.putHeader(HeaderNames.FORWARDED_FOR, exchange.clientAddress());
         options.putHeader(HeaderNames.FORWARDED_PROTO, scheme(exchange));
         options.putHeader(HeaderNames.REQUEST_ID, exchange.requestId());
+        RequestSpan span = exchange.span();
+        if (span != null) {
+            options.putHeader(HeaderNames.TRACEPARENT, span.traceparent());
+        }
         if (exchange.connection.isFromMember()) {
             options.putHeader(HeaderNames.PASSED_ON_TWICE, HeaderNames.TRUE);
         }

@@ -1,6 +1,6 @@
 package io.synap.server.http;
 
-import io.synap.server.socket.Tunnel;
+import io.synap.server.relay.Tunnel;
 import java.util.Map;
 
 /** A WebSocket that another member of the cluster serves, in the list of connections. Thread-safe. */

@@ -8,16 +8,21 @@ import io.synap.server.time.NodeTime;
 
 /** Metrics of the cluster, as far as this member knows it without asking others. Stateless. */
 record ClusterMetrics(Membership membership, NodeTime time) implements MetricSource {
-    @Override
-    public void collect(MetricFamilies families) {
-        ClusterStatus status = membership.status();
-        if (status == null) {
-            return;
-        }
+    /** Every member has this metric, also before it takes part. */
+    static void leaderKnown(MetricFamilies families, boolean known) {
         families.gauge(
                 "cluster_leader_known",
                 "Whether this member knows the leader of its cluster.",
-                points -> points.add(status.leader().isEmpty() ? 0 : 1));
+                points -> points.add(known ? 1 : 0));
+    }
+
+    @Override
+    public void collect(MetricFamilies families) {
+        ClusterStatus status = membership.status();
+        leaderKnown(families, status != null && !status.leader().isEmpty());
+        if (status == null) {
+            return;
+        }
         families.gauge(
                 "cluster_term",
                 "Number of the last election, as far as this member knows.",

@@ -88,6 +88,8 @@ final class ClusterWiring {
         if (agreed == null) {
             MemberCopy copy = new MemberCopy(group, self, storage.node(), storage, restart);
             copy.start();
+            // It copies the data of a member that has a leader.
+            telemetry.add(families -> ClusterMetrics.leaderKnown(families, copies.isConnected()));
             return copy;
         }
         Map<String, String> limits = limits(config);

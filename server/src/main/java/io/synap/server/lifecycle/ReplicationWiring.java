@@ -3,6 +3,7 @@ package io.synap.server.lifecycle;
 import io.synap.protocol.text.FilePaths;
 import io.synap.replication.shipping.ClientPorts;
 import io.synap.replication.shipping.Secret;
+import io.synap.server.account.Accounts;
 import io.synap.server.account.SecretFile;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
@@ -25,12 +26,16 @@ final class ReplicationWiring {
             SynapConfig config,
             LiveSettings live,
             Storage storage,
+            Accounts accounts,
             PeerTls tls,
             Supplier<ClientPorts> ports,
             Runnable restart)
             throws IOException {
         // First, because nothing closes the event loop if this fails.
         Secret secret = secret(config.replication());
+        // The members of a cluster trust each other's machines, or show certificates.
+        boolean unprotected =
+                config.auth().enabled() && !config.cluster().enabled() && !hasSecret(config.replication());
         return new Replication(new Replication.Parts(
                 EventLoops.startForReplicas(config.server()),
                 storage.node(),
@@ -38,6 +43,7 @@ final class ReplicationWiring {
                 storage,
                 () -> live.config().replication(),
                 secret,
+                () -> unprotected && accounts.exist(),
                 tls,
                 ports,
                 restart));

@@ -180,13 +180,16 @@ public final class SynapServer {
     }
 
     /**
-     * Reads the files that a configuration names: the certificate, and those with secrets.
+     * Reads the files that a configuration names, the certificate and those with secrets, and its list of members.
      *
      * @throws IOException if a server could not start with them
      */
     public static void check(SynapConfig config) throws IOException {
         TlsWiring.load(config.tls()).close();
         AccountWiring.check(config.auth());
+        Logging.check(config.logging());
+        var _ = ReplicationWiring.secret(config.replication());
+        var _ = ClusterWiring.group(config);
     }
 
     private void open(Clock clock, List<AccessControl.Rule> rules) throws IOException {
@@ -206,7 +209,7 @@ public final class SynapServer {
         Operations operations = new Operations(storage, expiry, rooms.completions(), end::countDown, live);
         watch();
         Replication copies =
-                ReplicationWiring.create(config, live, storage, tls.peers(), this::clientPorts, this::restart);
+                ReplicationWiring.create(config, live, storage, opened, tls.peers(), this::clientPorts, this::restart);
         replication = copies;
         telemetry.add(new ReplicationMetrics(copies));
         if (config.resp().enabled()) {
@@ -423,7 +426,9 @@ public final class SynapServer {
 
     private boolean stopAll() {
         boolean clean = !failed();
-        clean &= stop("replication", replication == null ? null : replication.stop());
+        if (replication != null) {
+            replication.stopFollowing();
+        }
         clean &= leaveCluster();
         changes.close();
         closeEmbedded();
@@ -438,6 +443,8 @@ public final class SynapServer {
             audit.close();
         }
         expiry.close();
+        // After everything that writes, so that replicas have all that was acknowledged.
+        clean &= stop("replication", replication == null ? null : replication.stop());
         try {
             storage.close();
         } catch (IOException failed) {

@@ -1,6 +1,7 @@
 package io.synap.server.logging;
 
 import io.synap.protocol.text.FilePaths;
+import io.synap.server.config.LoggingConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,10 @@ import java.util.Optional;
  */
 record Authorization(Optional<Path> file) {
     private static final String SETTING = "logging.authorization_file: ";
+
+    static Authorization of(LoggingConfig config) {
+        return new Authorization(config.authorizationFile().map(FilePaths::of));
+    }
 
     /** @throws IOException if the file cannot be read; the message does not contain the secret */
     Map<String, String> read() throws IOException {

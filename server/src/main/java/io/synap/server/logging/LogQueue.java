@@ -81,7 +81,7 @@ final class LogQueue extends UnsynchronizedAppenderBase<ILoggingEvent> {
         try {
             while (stopping.getCount() > 0 || !waiting.isEmpty()) {
                 lines.add(waiting.take());
-                if (output.gatherMillis() > 0) {
+                if (output.gatherMillis() > 0 && waiting.size() < BATCH_MAX - 1) {
                     var _ = stopping.await(output.gatherMillis(), TimeUnit.MILLISECONDS);
                 }
                 waiting.drainTo(lines, BATCH_MAX - 1);

@@ -62,6 +62,11 @@ public final class Logging {
         }
     }
 
+    /** @throws IOException if the file with the collector's credentials cannot be used */
+    public static void check(LoggingConfig config) throws IOException {
+        var _ = Authorization.of(config).read();
+    }
+
     /** Changes the levels. */
     public static void setLevels(LoggingConfig config) {
         setLevels(context(), config);

@@ -11,7 +11,6 @@ import ch.qos.logback.core.joran.spi.ConsoleTarget;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy;
 import ch.qos.logback.core.util.FileSize;
-import io.synap.protocol.text.FilePaths;
 import io.synap.server.config.LoggingConfig;
 import java.io.IOException;
 import java.net.URI;
@@ -32,8 +31,7 @@ final class Outputs {
 
     /** @throws IOException if the output cannot be used; the message names the setting */
     LineOutput open(Map<String, String> environment, String version) throws IOException {
-        Authorization authorization =
-                new Authorization(config.authorizationFile().map(FilePaths::of));
+        Authorization authorization = Authorization.of(config);
         return switch (config.output()) {
             case STDERR -> standardError();
             case STDOUT -> console(ConsoleTarget.SystemOut);

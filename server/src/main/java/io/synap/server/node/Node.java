@@ -9,6 +9,8 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
 import io.synap.protocol.operation.TopicCodec;
 import io.synap.protocol.operation.TopicOperation;
@@ -149,6 +151,11 @@ public final class Node {
         long set = 0;
         for (int i = 0; i < record.count(); i++) {
             set |= 1L << record.shard(i);
+            long operation = record.operation(i);
+            if (EncodedOperation.type(operation) == OperationType.DELETE
+                    && EncodedOperation.has(operation, OperationFlags.EVICTED)) {
+                evictedKeys.increment();
+            }
         }
         for (long rest = set; rest != 0; rest &= rest - 1) {
             shards[Long.numberOfTrailingZeros(rest)].lock();
@@ -286,7 +293,7 @@ public final class Node {
         return time.wall();
     }
 
-    /** The number of evicted keys since the start. */
+    /** The number of evicted keys since the start; a replica counts those that its primary has evicted. */
     public long evictedKeys() {
         return evictedKeys.sum();
     }

@@ -1,9 +1,10 @@
-package io.synap.server.socket;
+package io.synap.server.relay;
 
 import io.synap.server.node.Leadership;
 import io.synap.server.node.Leadership.Server;
 import io.synap.server.node.Node;
 import io.synap.server.node.Role;
+import io.synap.server.socket.TcpKeepAlive;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
@@ -50,8 +51,14 @@ final class RedisPort {
 
     private static String line(InputStream in) throws IOException {
         StringBuilder line = new StringBuilder();
-        for (int next = in.read(); next >= 0 && next != '\r' && line.length() < ANSWER_BYTES_MAX; next = in.read()) {
-            line.append((char) next);
+        try {
+            for (int next = in.read();
+                    next >= 0 && next != '\r' && line.length() < ANSWER_BYTES_MAX;
+                    next = in.read()) {
+                line.append((char) next);
+            }
+        } catch (SocketException reset) {
+            // A port for replicas closes the connection without reading the question.
         }
         return line.toString();
     }

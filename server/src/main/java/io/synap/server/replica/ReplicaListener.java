@@ -122,6 +122,9 @@ final class ReplicaListener {
         if (source == null) {
             return "it stores nothing, and replicas need its log: set persistence.enabled there";
         }
+        if (parts.needsSecret().getAsBoolean()) {
+            return "it has accounts, so replicas need a secret: set the same replication.secret_file for both";
+        }
         if (parts.node().role() == Role.LOADING) {
             return "it is still receiving its own data";
         }

@@ -5,6 +5,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.replication.Persistence;
 import io.synap.replication.copy.Following;
 import io.synap.replication.history.HistoryId;
+import io.synap.replication.log.OperationLog;
 import io.synap.replication.shipping.ClientPorts;
 import io.synap.replication.shipping.Inquiry;
 import io.synap.replication.shipping.PrimaryStatus;
@@ -27,6 +28,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,6 +43,7 @@ public final class Replication implements ReplicationAdmin {
      *
      * @param vertx its own event loop, which ends with it
      * @param isMember whether the server belongs to a cluster, which decides about roles
+     * @param needsSecret whether replicas are refused, because the data is protected by accounts and no secret is set
      */
     public record Parts(
             Vertx vertx,
@@ -47,6 +52,7 @@ public final class Replication implements ReplicationAdmin {
             Stored stored,
             Supplier<ReplicationConfig> config,
             Secret secret,
+            BooleanSupplier needsSecret,
             PeerTls tls,
             Supplier<ClientPorts> clientPorts,
             Runnable restart) {}
@@ -55,6 +61,10 @@ public final class Replication implements ReplicationAdmin {
     private static final Executor ASIDE =
             task -> Thread.ofVirtual().name("synap-replication").start(task);
 
+    /** How long a server that stops waits for its replicas. */
+    private static final long STOP_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+
+    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final ClientPorts NO_PORTS = new ClientPorts(0, 0);
 
     private final Parts parts;
@@ -147,6 +157,12 @@ public final class Replication implements ReplicationAdmin {
                 : new PrimaryStatus(address, PrimaryStatus.Stage.STREAMING, "", 0, 0, 0);
     }
 
+    /** Whether this server receives data from a primary. */
+    public boolean isConnected() {
+        PrimaryLink link = primary;
+        return link != null && link.follower().status().stage() != PrimaryStatus.Stage.CONNECTING;
+    }
+
     /** The number of operations that were applied from the primary since the start. */
     public long applied() {
         return parts.stored().operations() - operationsAtStart;
@@ -193,17 +209,30 @@ public final class Replication implements ReplicationAdmin {
         } catch (IOException refused) {
             throw cannotFollow(address, refused);
         }
-        becomeReplica(address, replace);
+        becomeReplica(address);
         return true;
     }
 
-    /** Another command can have changed the role while the primary was asked. */
-    private synchronized void becomeReplica(PeerAddress address, boolean replace) throws IOException {
+    /**
+     * Another command can have changed the role while the primary was asked. The primary has accepted this server's data,
+     * so what it does not have of it can be replaced.
+     */
+    private synchronized void becomeReplica(PeerAddress address) throws IOException {
         if (closed) {
             throw new SynapException(ErrorCode.STARTING, "the server restarts, because its role has changed");
         }
         LOG.info("this server becomes a replica of {}", address);
-        parts.stored().change(parts.stored().following().changed(address.toString(), replace));
+        stopFollowing();
+        if (node.role() == Role.PRIMARY) {
+            // A write from here on would be given up.
+            node.become(Role.LOADING);
+        }
+        try {
+            parts.stored().change(parts.stored().following().changed(address.toString(), true));
+        } catch (IOException failed) {
+            parts.restart().run();
+            throw failed;
+        }
     }
 
     private static SynapException cannotFollow(PeerAddress address, IOException reason) {
@@ -227,7 +256,8 @@ public final class Replication implements ReplicationAdmin {
         if (link == null || persistence == null || node.role() != Role.REPLICA) {
             throw new SynapException(
                     ErrorCode.STARTING,
-                    "the copy of the primary's data is not complete, so this server cannot replace it");
+                    "the copy of the primary's data is not complete, so this server cannot replace it; the folder"
+                            + " replaced in its data folder has the data that it had before, if any");
         }
         link.close();
         if (closed || node.role() != Role.REPLICA) {
@@ -291,14 +321,39 @@ public final class Replication implements ReplicationAdmin {
         boolean run(Source source) throws IOException;
     }
 
-    /** Ends all links. The port is free when the future completes. */
-    public synchronized Future<Void> stop() {
+    /** Ends the link to the primary; the role does not change any more. */
+    public synchronized void stopFollowing() {
         closed = true;
-        listener.close();
         PrimaryLink link = primary;
         if (link != null) {
             link.close();
         }
+    }
+
+    /**
+     * Lets the replicas receive what they lack, and ends all links. Nobody may write any more. The port is free when the
+     * future completes.
+     */
+    public Future<Void> stop() {
+        stopFollowing();
+        Source source = parts.stored().source();
+        if (source != null && replicas != null && node.failure() == null) {
+            awaitReplicas(replicas, source.log());
+        }
+        listener.close();
         return parts.vertx().close();
+    }
+
+    private static void awaitReplicas(Replicas all, OperationLog log) {
+        long end = log.appended();
+        long deadline = System.nanoTime() + STOP_NANOS_MAX;
+        log.nudge();
+        for (List<String> behind = all.lacking(end); !behind.isEmpty(); behind = all.lacking(end)) {
+            if (System.nanoTime() - deadline > 0) {
+                LOG.warn("the server stops, although these replicas have not received everything: {}", behind);
+                return;
+            }
+            LockSupport.parkNanos(LOOK_NANOS);
+        }
     }
 }

@@ -2,8 +2,8 @@ package io.synap.server.resp;
 
 import io.synap.server.node.Leadership.Server;
 import io.synap.server.node.Node;
-import io.synap.server.socket.LeaderRoute;
-import io.synap.server.socket.Tunnel;
+import io.synap.server.relay.LeaderRoute;
+import io.synap.server.relay.Tunnel;
 import io.synap.server.tls.PeerTls;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

@@ -6,6 +6,7 @@ import io.netty.channel.EventLoop;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespText;
+import io.synap.server.node.Role;
 import io.synap.server.security.Authenticator;
 import io.synap.server.security.Identity;
 import java.util.concurrent.CompletableFuture;
@@ -160,7 +161,8 @@ final class LoginCommands {
                         + "'");
             }
         }
-        Greeting greeting = new Greeting(client, version == 3, name);
+        Greeting greeting = new Greeting(
+                client, version == 3, name, call.connection().loop().node().role());
         if (credentials > 0) {
             login(call, call.utf8(credentials), call.utf8(credentials + 1), greeting::write);
         } else if (client.identity().isValid()) {
@@ -172,7 +174,7 @@ final class LoginCommands {
 
     /** What HELLO changes and answers, once the client is authenticated. */
     private record Greeting(
-            ClientState client, boolean resp3, @Nullable String name) {
+            ClientState client, boolean resp3, @Nullable String name, Role role) {
         void write(Reply reply) {
             if (name != null) {
                 client.name(name);
@@ -185,7 +187,7 @@ final class LoginCommands {
             reply.field("proto", resp3 ? 3 : 2);
             reply.field("id", client.id());
             reply.field("mode", "standalone");
-            reply.field("role", "master");
+            reply.field("role", role == Role.PRIMARY ? "master" : "replica");
             reply.bulk("modules");
             reply.array(0);
         }

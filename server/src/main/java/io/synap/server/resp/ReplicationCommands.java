@@ -45,8 +45,9 @@ final class ReplicationCommands {
         table.add("ROLE", this::role);
         table.add("REPLCONF", this::port);
         table.add("FAILOVER", call -> {
-            throw Call.error("FAILOVER is not supported. Send REPLICAOF NO ONE to the replica, and REPLICAOF with its"
-                    + " address to this server.");
+            throw Call.error(
+                    "FAILOVER is not supported. Stop this server, send REPLICAOF NO ONE to the replica, and let"
+                            + " this server follow that one.");
         });
     }
 
@@ -122,7 +123,10 @@ final class ReplicationCommands {
             reply.bulk("slave");
             reply.bulk(address.host());
             reply.integer(address.port());
-            reply.bulk(linkState(primary));
+            reply.bulk(
+                    state.role() == Role.LOADING && primary.stage() == PrimaryStatus.Stage.STREAMING
+                            ? "sync"
+                            : linkState(primary));
             reply.integer(state.operations());
             return;
         }
@@ -170,7 +174,7 @@ final class ReplicationCommands {
             lines.put("role", "slave");
             lines.put("master_host", address.host());
             lines.put("master_port", address.port());
-            describe(primary, lines);
+            describe(primary, state.role(), lines);
             lines.put("slave_read_repl_offset", state.operations());
             lines.put("slave_repl_offset", state.operations());
             lines.put("slave_priority", 100);
@@ -197,8 +201,8 @@ final class ReplicationCommands {
         lines.put("second_repl_offset", branch == null ? -1 : branch.branch().total() + 1);
     }
 
-    private static void describe(PrimaryStatus primary, Map<String, Object> lines) {
-        boolean up = primary.stage() == PrimaryStatus.Stage.STREAMING;
+    private static void describe(PrimaryStatus primary, Role role, Map<String, Object> lines) {
+        boolean up = primary.stage() == PrimaryStatus.Stage.STREAMING && role != Role.LOADING;
         boolean copying = primary.stage() == PrimaryStatus.Stage.COPYING;
         lines.put("master_link_status", up ? "up" : "down");
         lines.put("master_last_io_seconds_ago", up ? seconds(primary.silentMillis()) : -1);

@@ -3,9 +3,9 @@ package io.synap.server.resp;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.server.relay.Tunnel;
 import io.synap.server.socket.HalfCloseHandler;
 import io.synap.server.socket.TimeSlices;
-import io.synap.server.socket.Tunnel;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -3,6 +3,7 @@ package io.synap.server.telemetry;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Predicate;
 
 /**
  * Names that clients have chosen, as values of a label. The first names have their own value until the server stops;
@@ -21,7 +22,15 @@ public final class LabelNames {
     private final ConcurrentHashMap<String, Integer> slots = new ConcurrentHashMap<>();
     private final AtomicReferenceArray<String> labels;
 
+    private final Predicate<String> passing;
+
     LabelNames(int namesMax) {
+        this(namesMax, name -> false);
+    }
+
+    /** @param passing whether a name is used only for a short time, so that it gets no value of its own */
+    LabelNames(int namesMax, Predicate<String> passing) {
+        this.passing = passing;
         this.namesMax = namesMax;
         this.labels = new AtomicReferenceArray<>(namesMax + 1);
         labels.set(OTHER, OTHER_LABEL);
@@ -48,7 +57,7 @@ public final class LabelNames {
         if (known != null) {
             return known;
         }
-        if (slots.size() >= namesMax || name.equals(OTHER_LABEL) || isLong(name)) {
+        if (slots.size() >= namesMax || name.equals(OTHER_LABEL) || isLong(name) || passing.test(name)) {
             return OTHER;
         }
         int slot = slots.size() + 1;

@@ -1,6 +1,7 @@
 package io.synap.server.telemetry;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.synap.server.completion.Requester;
 import io.synap.server.config.MetricsConfig;
 import java.nio.file.Path;
 import java.util.EnumMap;
@@ -41,7 +42,9 @@ public final class Telemetry implements AutoCloseable {
         this.dataFolder = dataFolder;
         Map<NamedFamily, LabelNames> names = new EnumMap<>(NamedFamily.class);
         for (NamedFamily family : NamedFamily.values()) {
-            LabelNames ofFamily = new LabelNames(config.namesMax());
+            LabelNames ofFamily = new LabelNames(
+                    config.namesMax(),
+                    name -> family == NamedFamily.STREAM && name.startsWith(Requester.requestRoom("")));
             names.put(family, ofFamily);
             named.put(family, new NamedMetrics(family, ofFamily));
         }

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.UUID;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,9 @@ public final class OtelSettings {
 
     /** The library would log each failed export; the server logs the first. A field, because loggers are weakly held. */
     private static final Logger LIBRARY = Logger.getLogger("io.opentelemetry");
+
+    /** Tells the processes of one service apart, such as the members of a cluster. */
+    private static final String INSTANCE = UUID.randomUUID().toString();
 
     private OtelSettings() {}
 
@@ -61,6 +65,7 @@ public final class OtelSettings {
                 .addPropertiesCustomizer(ignored -> properties)
                 .addResourceCustomizer((resource, ignored) -> Resource.builder()
                         .put("service.version", version)
+                        .put("service.instance.id", INSTANCE)
                         .putAll(resource)
                         .build());
     }

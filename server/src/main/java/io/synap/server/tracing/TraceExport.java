@@ -7,6 +7,7 @@ import io.opentelemetry.sdk.trace.samplers.Sampler;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Sends spans as OpenTelemetry's environment variables say. Thread-safe. A collector that does not answer never delays a
@@ -35,8 +36,8 @@ public final class TraceExport implements AutoCloseable {
         String exporter = environment.getOrDefault(EXPORTER, "");
         boolean named = !exporter.isBlank() && !exporter.strip().equalsIgnoreCase("none");
         boolean hasCollector = exporter.isBlank()
-                && (environment.containsKey("OTEL_EXPORTER_OTLP_ENDPOINT")
-                        || environment.containsKey("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"));
+                && Stream.of("OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT")
+                        .anyMatch(name -> !environment.getOrDefault(name, "").isBlank());
         return (named || hasCollector)
                 && !environment.getOrDefault("OTEL_SDK_DISABLED", "").strip().equalsIgnoreCase("true");
     }

@@ -28,5 +28,17 @@ class ConfigCheckTest {
         Files.writeString(key, "short");
         assertThat(check("auth: {admin_key_file: " + key + "}")).isEqualTo(ExitCodes.FAILED);
         assertThat(check("tls: {http: true, certificate: " + key + "}")).isEqualTo(ExitCodes.FAILED);
+        assertThat(check("replication: {secret_file: " + key + "}")).isEqualTo(ExitCodes.FAILED);
+        assertThat(check("logging: {output: http, url: 'http://localhost', authorization_file: " + key + ".missing}"))
+                .isEqualTo(ExitCodes.FAILED);
+    }
+
+    @Test
+    void itChecksWhatReplicasAndMembersNeed() throws IOException {
+        assertThat(check("replication: {host: 0.0.0.0}")).isEqualTo(ExitCodes.USAGE);
+        assertThat(check("cluster: {enabled: true, node: n1, nodes: ['n1@localhost:1']}"))
+                .isEqualTo(ExitCodes.OK);
+        assertThat(check("cluster: {enabled: true, node: n2, nodes: ['n1@localhost:1']}"))
+                .isEqualTo(ExitCodes.USAGE);
     }
 }

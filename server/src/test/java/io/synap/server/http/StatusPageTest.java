@@ -72,6 +72,17 @@ final class StatusPageTest {
     }
 
     @Test
+    void itWarnsOfAClusterWithoutALeader(@TempDir Path profile) throws IOException {
+        server.admin.metrics = """
+            synap_replication_role{role="replica"} 1.0
+            synap_cluster_leader_known 0.0
+            """;
+
+        assertThat(shown(profile))
+                .contains("<dd id=\"role\">member</dd>", "class=\"bad\">ready: the cluster has no leader</span>");
+    }
+
+    @Test
     void itSaysWhyTheServerIsNotReady(@TempDir Path profile) throws IOException {
         server.admin.readiness = new Admin.Readiness(false, "the <b>log</b> has failed");
         assertThat(shown(profile)).contains("class=\"bad\">not ready: the &lt;b&gt;log&lt;/b&gt; has failed</span>");

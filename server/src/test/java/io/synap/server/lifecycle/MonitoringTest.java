@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -251,6 +252,16 @@ class MonitoringTest {
     }
 
     @Test
+    void roomsOfRequestsUseUpNoLabels() throws Exception {
+        assertThat(client.ask(server, "PUT /api/v1/streams/request_17 {}")
+                        .path("http_status")
+                        .asInt())
+                .isZero();
+
+        assertThat(scrape()).contains("room=\"r\"", "room=\"other\"").doesNotContain("request_17");
+    }
+
+    @Test
     void prometheusAcceptsItsFiles() throws Exception {
         promtool("", "check", "config", "prometheus.yml");
         promtool("", "test", "rules", "tests/synap.yml");
@@ -263,11 +274,70 @@ class MonitoringTest {
                 .containsExactly("synap_kv_keys_total non-counter metrics should not have \"_total\" suffix");
     }
 
+    @Test
+    void prometheusScrapesTheServerAndAnswersEveryQuery() throws Exception {
+        assumeInstalled("prometheus");
+        String target = server.describe().replaceFirst(".*http=(\\S+).*", "$1");
+        Path config = Files.writeString(
+                folder.resolve("prometheus.yml"),
+                Files.readString(GRAFANA.resolve("prometheus/prometheus.yml"))
+                        .replace("synap:15500", target)
+                        .replace("15s", "1s")
+                        .replace("rules/*.yml", RULES.toAbsolutePath().toString()));
+        String address;
+        try (ServerSocket free = new ServerSocket(0)) {
+            address = "127.0.0.1:" + free.getLocalPort();
+        }
+        Process prometheus = new ProcessBuilder(
+                        "prometheus",
+                        "--config.file=" + config,
+                        "--storage.tsdb.path=" + folder.resolve("prometheus"),
+                        "--web.listen-address=" + address)
+                .redirectErrorStream(true)
+                .redirectOutput(folder.resolve("prometheus.log").toFile())
+                .start();
+        try {
+            Eventually.until(() -> query(address, "synap_queue_depth{job='synap', queue='q'} == 1")
+                    .contains("\"value\""));
+            for (JsonNode dashboard : dashboards()) {
+                for (String each : dashboard.findValuesAsText("expr")) {
+                    String asked = each.replace("$__rate_interval", "1m").replaceAll("\\$\\w+", ".*");
+                    assertThat(query(address, asked)).as(each).startsWith("{\"status\":\"success\"");
+                }
+            }
+        } finally {
+            prometheus.destroyForcibly().waitFor();
+        }
+    }
+
+    /** The answer of Prometheus; empty before it listens. */
+    private static String query(String address, String query) {
+        URI uri = URI.create("http://" + address + "/api/v1/query?query=" + URLEncoder.encode(query, UTF_8));
+        return HTTP.sendAsync(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString())
+                .handle((reply, failure) -> failure == null ? reply.body() : "")
+                .join();
+    }
+
+    @Test
+    void everyAlertFiresInATest() throws IOException {
+        Set<String> firing = new TreeSet<>();
+        new YAMLMapper()
+                .readTree(GRAFANA.resolve("prometheus/tests/synap.yml").toFile()).findParents("alertname").stream()
+                        .filter(test -> !test.path("exp_alerts").isEmpty())
+                        .forEach(test -> firing.add(test.path("alertname").asText()));
+
+        assertThat(rules()).extracting(rule -> rule.path("alert").asText()).containsExactlyInAnyOrderElementsOf(firing);
+    }
+
+    private static void assumeInstalled(String program) {
+        boolean installed = Stream.of(System.getenv("PATH").split(":", -1))
+                .anyMatch(path -> Files.isExecutable(Path.of(path, program)));
+        assumeTrue(installed, program + " is not installed");
+    }
+
     /** Runs promtool with an input, and returns its output. */
     private static String promtool(String input, String... arguments) throws Exception {
-        boolean installed = Stream.of(System.getenv("PATH").split(":", -1))
-                .anyMatch(path -> Files.isExecutable(Path.of(path, "promtool")));
-        assumeTrue(installed, "promtool is not installed");
+        assumeInstalled("promtool");
         List<String> command = new ArrayList<>(List.of("promtool"));
         command.addAll(List.of(arguments));
         Path in = Files.writeString(folder.resolve("input"), input);

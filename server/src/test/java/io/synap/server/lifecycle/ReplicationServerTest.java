@@ -1,6 +1,7 @@
 package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.lettuce.core.ReadFrom;
@@ -19,6 +20,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -113,6 +115,7 @@ class ReplicationServerTest {
                         "master_sync_in_progress:0\r\n",
                         "slave_repl_offset:1\r\n",
                         "slave_read_only:1\r\n");
+        assertThat(two.redis("HELLO")).asString().contains("role, replica");
         assertThat(two.redis("REPLICAOF", "127.0.0.1", port)).isEqualTo("OK Already connected to specified master");
         assertThat(two.redis("SLAVEOF", "no", "one")).isEqualTo("OK");
         assertThat(two.redis("ROLE")).isEqualTo(List.of("master", 1L, List.of()));
@@ -243,6 +246,62 @@ class ReplicationServerTest {
             assertThat(third.redis("SET", "a", "1")).isEqualTo("OK");
             assertThat(refusal(two, "127.0.0.1:" + third.respPort())).contains("it accepts no replicas");
         }
+    }
+
+    @Test
+    void aPrimaryThatStopsLetsItsReplicaCatchUp() throws IOException {
+        one.close();
+        one = new ProgramServer(folder.resolve("one"), "replication.bytes_per_second_max=1mb");
+        followWithRedis();
+        String large = "x".repeat(500_000);
+        for (int i = 0; i < 5; i++) {
+            assertThat(one.redis("SET", "large" + i, large)).isEqualTo("OK");
+        }
+        assertThat(two.redis("EXISTS", "large4")).as("the rate is limited").isEqualTo(0L);
+
+        one.close();
+
+        assertThat(two.redis("EXISTS", "large4")).isEqualTo(1L);
+    }
+
+    @Test
+    void noWriteIsAcknowledgedAfterTheCommandToFollow() throws IOException {
+        try (RespClient client = new RespClient(two.respPort())) {
+            client.send("REPLICAOF", "127.0.0.1", Integer.toString(one.respPort()));
+            client.send("SET", "lost", "x");
+            client.flush();
+            assertThat(client.receive()).isEqualTo("OK");
+            assertThat(catchThrowable(() -> assertThat(client.receive()).isEqualTo("OK")))
+                    .as("an error, or the end of the connection")
+                    .isNotNull();
+        }
+    }
+
+    @Test
+    void aServerWithAccountsOrWithoutALogSaysWhyItRefusesReplicas() throws IOException {
+        Path key = Files.writeString(folder.resolve("key"), "key-of-the-administrator");
+        try (ProgramServer guarded = new ProgramServer(folder.resolve("guarded"), "auth.admin_key_file=" + key);
+                RespClient administrator = new RespClient(guarded.respPort());
+                ProgramServer memory = new ProgramServer(folder.resolve("memory"), "persistence.enabled=false")) {
+            assertThat(administrator.call("AUTH", "key-of-the-administrator")).isEqualTo("OK");
+
+            assertThat(refusal(two, "127.0.0.1:" + administrator.call("REPLCONF", "SYNAP-PORT")))
+                    .contains("it has accounts, so replicas need a secret");
+            assertThat(refusal(two, memory.address())).contains("it stores nothing");
+        }
+    }
+
+    @Test
+    void aReplicaCountsTheKeysThatItsPrimaryEvicts() throws IOException {
+        one.close();
+        one = new ProgramServer(folder.resolve("one"), "memory.max=16mb", "memory.policy=allkeys-lru");
+        followWithRedis();
+        for (int i = 0; i < 100; i++) {
+            assertThat(one.redis("SET", "large" + i, "x".repeat(250_000))).isEqualTo("OK");
+        }
+        two.awaitCopyOf(one);
+
+        assertThat(String.valueOf(two.redis("INFO", "stats"))).containsPattern("evicted_keys:[1-9]");
     }
 
     @Test

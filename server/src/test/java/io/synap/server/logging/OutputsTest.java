@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
@@ -79,6 +80,18 @@ class OutputsTest {
                 .noneMatch(line -> line.contains("planted"));
         assertThat(collector.authorizations()).containsExactly("Bearer first", "Bearer second");
         assertThat(collector.paths()).containsExactly("/synap");
+    }
+
+    @Test
+    @Timeout(value = 8, unit = TimeUnit.SECONDS)
+    void aBacklogIsSentWithoutAPauseAfterEachBatch() throws IOException {
+        configure("logging.output=http", "logging.url=" + collector.url());
+        // Twelve batches, each of which would wait for a second.
+        for (int i = 0; i < 6_000; i++) {
+            log.info("line {}", i);
+        }
+        collector.awaitText("line 5999");
+        assertThat(collector.text().lines()).hasSize(6_000);
     }
 
     @Test

@@ -138,6 +138,8 @@ class TraceExportTest {
     @Test
     void tracesAreOffUnlessTheEnvironmentAsksForThem() {
         assertThat(TraceExport.isWanted(Map.of())).isFalse();
+        assertThat(TraceExport.isWanted(Map.of("OTEL_EXPORTER_OTLP_ENDPOINT", "")))
+                .isFalse();
         assertThat(TraceExport.isWanted(Map.of("OTEL_TRACES_EXPORTER", "none", "OTEL_EXPORTER_OTLP_ENDPOINT", "x")))
                 .isFalse();
         assertThat(TraceExport.isWanted(environment("OTEL_SDK_DISABLED", "true")))

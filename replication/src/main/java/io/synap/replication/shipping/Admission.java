@@ -1,0 +1,111 @@
+package io.synap.replication.shipping;
+
+import io.synap.replication.damage.DamagedException;
+import io.synap.replication.history.History;
+import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.LogFollower;
+import io.synap.replication.log.LogTrimmedException;
+import io.synap.replication.snapshot.Manifest;
+import java.io.IOException;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Decides whether a replica may follow this server, and how much of its data it can keep. Confined to one thread. */
+final class Admission {
+    private static final Pattern NAME = Pattern.compile("[\\p{Graph}&&\\p{ASCII}]{1,100}");
+    private static final String REPLACE = "replace its data with './synap replica follow --replace'";
+
+    sealed interface Decision {}
+
+    /** @param common up to where both have the same data; null if they have nothing in common */
+    record Accepted(@Nullable SequenceVector common) implements Decision {}
+
+    record Refused(boolean lasting, String reason) implements Decision {}
+
+    private final Source source;
+    private final Replicas replicas;
+    private final PrimaryOptions options;
+
+    Admission(Source source, Replicas replicas, PrimaryOptions options) {
+        this.source = source;
+        this.replicas = replicas;
+        this.options = options;
+    }
+
+    /** @param challenge the random bytes that the replica was sent */
+    Decision decide(Message.Hello hello, byte[] challenge, Link link) throws IOException {
+        if (!options.secret().proves(hello.proof(), "replica", challenge, hello.nonce())) {
+            return new Refused(
+                    true, "the secret differs from the primary's; both need the same replication.secret_file");
+        }
+        if (!NAME.matcher(hello.name()).matches()) {
+            return new Refused(true, "its name must have 1 to 100 printable characters: replication.name");
+        }
+        if (replicas.isTaken(hello.name()) && !(hello.asks() && replicas.isSame(hello, link))) {
+            return new Refused(
+                    false, "another replica has the name " + hello.name() + "; replication.name sets one for each");
+        }
+        return compare(hello);
+    }
+
+    private Decision compare(Message.Hello hello) throws IOException {
+        Manifest own = source.manifest().manifest();
+        SequenceVector present = source.sequences();
+        SequenceVector common = own.common(present, hello.manifest(), hello.sequences());
+        if (common == null) {
+            return hello.sequences().total() == 0 || hello.replaces()
+                    ? new Accepted(null)
+                    : new Refused(
+                            true,
+                            "the replica has " + hello.sequences().total()
+                                    + " operations of its own, which have nothing in common with the primary's data;"
+                                    + " start it with an empty folder, or " + REPLACE);
+        }
+        if (common.equals(hello.sequences())) {
+            return hasOtherOperations(hello) ? olderFolder(hello, null) : new Accepted(common);
+        }
+        HistoryId history = own.history().id();
+        boolean same = history.equals(hello.manifest().history().id());
+        // An administrator who asks has chosen this server, although the replica has followed a later one.
+        boolean later = !same && !hello.asks() && hello.manifest().continues(history, SequenceVector.ZERO);
+        if (!same && !later) {
+            return new Accepted(common);
+        }
+        if (options.follows().getAsBoolean()) {
+            return new Refused(false, "the replica is ahead of it; it is a replica itself, and has to catch up first");
+        }
+        if (same) {
+            return olderFolder(hello, common);
+        }
+        return hello.replaces()
+                ? new Accepted(common)
+                : new Refused(
+                        true,
+                        "it was replaced by another primary, whose operations the replica has; let the replica follow"
+                                + " that one, or " + REPLACE);
+    }
+
+    private static Decision olderFolder(Message.Hello hello, @Nullable SequenceVector common) {
+        return hello.replaces()
+                ? new Accepted(common)
+                : new Refused(
+                        true,
+                        "the replica has operations that its primary does not have, although their history is the"
+                                + " same: the primary's folder was replaced by an older one. Promote the replica, or "
+                                + REPLACE);
+    }
+
+    /**
+     * Whether this server has executed other operations than the replica under the same sequences. A copy of the files of
+     * a folder starts without a new {@link History}, so only the time of its operations shows that: they are later.
+     */
+    private boolean hasOtherOperations(Message.Hello hello) throws IOException {
+        try (LogFollower log = source.log().follow(hello.sequences())) {
+            return log.skipsLaterThan(hello.times(), source.log().readableEnd());
+        } catch (LogTrimmedException | DamagedException unreadable) {
+            // The same happens when the log is sent, and then the replica receives a copy.
+            return false;
+        }
+    }
+}

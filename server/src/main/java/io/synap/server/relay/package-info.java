@@ -1,0 +1,5 @@
+/** How a member of a cluster passes on requests and connections to its leader, whatever their protocol. */
+@NullMarked
+package io.synap.server.relay;
+
+import org.jspecify.annotations.NullMarked;
