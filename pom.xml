@@ -144,6 +144,13 @@
         <groupId>io.vertx</groupId>
         <artifactId>vertx-core</artifactId>
         <version>${version.vertx}</version>
+        <exclusions>
+          <!-- Vert.x asks for Jackson 3 only if Maven itself runs on a recent JDK, so builds would differ. -->
+          <exclusion>
+            <groupId>tools.jackson.core</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>io.vertx</groupId>

@@ -70,5 +70,5 @@ make_debian_package() {
     chmod -R u=rwX,go=rX "$root"
     chmod 755 "$root"/DEBIAN/p*
     # The higher levels of xz take a minute and more, for a tenth of the size.
-    dpkg-deb -Zxz -z1 --root-owner-group --build "$root" "$packages" >/dev/null
+    dpkg-deb -Zxz -z2 --root-owner-group --build "$root" "$packages" >/dev/null
 }

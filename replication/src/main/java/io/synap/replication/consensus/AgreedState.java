@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -42,6 +43,18 @@ final class AgreedState extends BaseStateMachine {
         }
     }
 
+    /**
+     * How much is kept for other members. One that has a copy needs the entries that come while it loads this copy, or it
+     * would need the next one at once.
+     */
+    private static final long KEPT_BYTES = 256 << 20;
+
+    private static final long KEPT_ENTRIES = 100_000;
+    private static final long COPY_BEGIN_SECONDS_MAX = 10;
+    // A place is kept after 64 MB or 2,048 entries, which a start applies again.
+    private static final long UNKEPT_BYTES_MAX = 64 << 20;
+    private static final long ENTRY_BYTES_MIN = UNKEPT_BYTES_MAX / 2_048;
+
     private final Group group;
     private final AgreedLog log;
     private final FileStore files;
@@ -55,6 +68,8 @@ final class AgreedState extends BaseStateMachine {
 
     private volatile @Nullable Place kept;
     private volatile boolean leads;
+    /** Confined to the thread that applies. */
+    private long unkeptBytes;
 
     AgreedState(
             Group group,
@@ -95,9 +110,24 @@ final class AgreedState extends BaseStateMachine {
         return place == null ? null : new DirectoryAsSnapshot(TermIndex.valueOf(place.term(), place.index()));
     }
 
-    /** Makes everything durable that was applied, so that Ratis can delete the entries. */
+    /** Returns no index, because Ratis would delete all entries up to it. */
     @Override
     public long takeSnapshot() throws IOException {
+        var _ = keep();
+        return -1;
+    }
+
+    /** Deletes the entries that neither this member needs nor, probably, one that returns or joins. */
+    private void deleteEntries() throws IOException {
+        long needless = Math.min(keep(), EntryFile.lastOld(directory.resolve(Place.FOLDER), KEPT_BYTES, KEPT_ENTRIES));
+        if (needless >= 0) {
+            // Ratis logs a failure, and the next call deletes these too.
+            var _ = getServer().join().getDivision(getGroupId()).getRaftLog().purge(needless);
+        }
+    }
+
+    /** Makes everything durable that was applied; returns the index of the last entry of that, or -1. */
+    long keep() throws IOException {
         Place place = reached;
         if (place == null) {
             return -1;
@@ -117,6 +147,11 @@ final class AgreedState extends BaseStateMachine {
         try {
             if (log.agreed(entry.getTerm(), content, replayer) && log.isBetweenRecords()) {
                 reached = new Place(entry.getTerm(), entry.getIndex(), log.term(), log.number());
+            }
+            unkeptBytes += Math.max(content.length, ENTRY_BYTES_MIN);
+            if (unkeptBytes >= UNKEPT_BYTES_MAX) {
+                unkeptBytes = 0;
+                deleteEntries();
             }
         } catch (IOException | RuntimeException | Error failed) {
             office.failed(failed);
@@ -210,7 +245,7 @@ final class AgreedState extends BaseStateMachine {
 
     @Override
     public void notifyFollowerSlowness(RoleInfoProto role, RaftPeer slow) {
-        office.misses(slow.getId().toString());
+        office.misses(Member.name(slow.getId()));
     }
 
     @Override
@@ -219,13 +254,14 @@ final class AgreedState extends BaseStateMachine {
         if (leads && !self) {
             office.deposed();
         } else if (!self) {
-            office.follows(leader == null ? null : leader.toString());
+            office.follows(leader == null ? null : Member.name(leader));
         }
     }
 
     @Override
     public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(RoleInfoProto role, TermIndex firstInLog) {
-        office.needsCopy(role.getFollowerInfo().getLeaderInfo().getId().getId().toStringUtf8());
-        return CompletableFuture.failedFuture(new IOException("a copy of the leader's data is needed"));
+        office.needsCopy(Member.name(role.getFollowerInfo().getLeaderInfo().getId()));
+        // The server restarts for the copy. If that cannot begin, Ratis asks again after this failure.
+        return new CompletableFuture<TermIndex>().orTimeout(COPY_BEGIN_SECONDS_MAX, TimeUnit.SECONDS);
     }
 }

@@ -92,7 +92,7 @@ public record ClusterStatus(String leader, long term, List<State> members) {
         String leader = leader(best.getRoleInfoProto());
         List<State> states = new ArrayList<>();
         for (RaftPeerProto each : members.getPeersList()) {
-            Role role = name(each).equals(leader) ? Role.LEADER : Role.VOTER;
+            Role role = Member.name(each).equals(leader) ? Role.LEADER : Role.VOTER;
             states.add(state(each, role, best, replies, agreed));
         }
         for (RaftPeerProto each : members.getListenersList()) {
@@ -104,16 +104,16 @@ public record ClusterStatus(String leader, long term, List<State> members) {
 
     private static State state(
             RaftPeerProto peer, Role role, GroupInfoReply best, Collection<GroupInfoReply> replies, long agreed) {
-        String name = name(peer);
+        String name = Member.name(peer);
         boolean heard = best.getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-                .anyMatch(each ->
-                        name(each.getId()).equals(name) && each.getLastRpcElapsedTimeMs() < MEMBER_SILENT_MILLIS_MAX);
+                .anyMatch(each -> Member.name(each.getId()).equals(name)
+                        && each.getLastRpcElapsedTimeMs() < MEMBER_SILENT_MILLIS_MAX);
         OptionalLong applied = replies.stream()
                 .filter(each -> isOf(each, name))
                 .mapToLong(each -> each.getLogInfoProto().getApplied().getIndex())
                 .findFirst();
         OptionalLong confirmed = best.getCommitInfos().stream()
-                .filter(each -> name(each.getServer()).equals(name))
+                .filter(each -> Member.name(each.getServer()).equals(name))
                 .mapToLong(CommitInfoProto::getCommitIndex)
                 .findFirst();
         long reached = applied.orElse(confirmed.orElse(-1));
@@ -126,16 +126,16 @@ public record ClusterStatus(String leader, long term, List<State> members) {
 
     private static String leader(RoleInfoProto role) {
         if (role.getRole() == RaftPeerRole.LEADER) {
-            return name(role.getSelf());
+            return Member.name(role.getSelf());
         }
         ServerRpcProto followed = role.getFollowerInfo().getLeaderInfo();
         return followed.hasId() && followed.getLastRpcElapsedTimeMs() < LEADER_SILENT_MILLIS_MAX
-                ? name(followed.getId())
+                ? Member.name(followed.getId())
                 : "";
     }
 
     private static boolean isOf(GroupInfoReply reply, String name) {
-        return name(reply.getRoleInfoProto().getSelf()).equals(name);
+        return Member.name(reply.getRoleInfoProto().getSelf()).equals(name);
     }
 
     private static boolean leads(GroupInfoReply reply) {
@@ -148,9 +148,5 @@ public record ClusterStatus(String leader, long term, List<State> members) {
                         reply.getLogInfoProto().getLastEntry().getTerm())
                 .max(Comparator.naturalOrder())
                 .orElseThrow();
-    }
-
-    private static String name(RaftPeerProto peer) {
-        return peer.getId().toStringUtf8();
     }
 }

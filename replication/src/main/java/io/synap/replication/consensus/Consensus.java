@@ -1,5 +1,7 @@
 package io.synap.replication.consensus;
 
+import io.synap.replication.history.History;
+import io.synap.replication.history.HistoryId;
 import io.synap.replication.log.AgreedLog;
 import io.synap.replication.shipping.Source;
 import java.io.Closeable;
@@ -29,7 +31,6 @@ import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
@@ -63,10 +64,6 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
     private static final String MEMBERS = "current/raft-meta.conf";
 
     private static final long HAND_OVER_MILLIS_MAX = 1_000;
-    // Entries that are deleted at once, kept for members that are behind, and applied between two places.
-    private static final int PURGE_GAP = 1_024;
-    private static final long ENTRIES_KEPT = 4_096;
-    private static final long SNAPSHOT_ENTRIES = 2_048;
 
     private final AgreedLog log;
     private final Group group;
@@ -78,6 +75,8 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
     private final AtomicLong calls = new AtomicLong();
     private final CountDownLatch closing = new CountDownLatch(1);
     private @Nullable Joining joining;
+    /** The last that were logged. Confined to the thread that checks. */
+    private List<String> strangers = List.of();
 
     private Consensus(AgreedLog log, Group group, AgreedState state, RaftServer server) {
         this.state = state;
@@ -116,11 +115,9 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
                         directory + " has data from before the cluster; start with an empty folder (--data),"
                                 + " or let the cluster begin with this data (cluster.keep_data)");
             }
-            group.ensureNew(name);
+            Joining.ensureNew(group, name);
             Place.FIRST.keep(data.files(), directory);
             place = Place.FIRST;
-            // If another server begins a cluster with its own data at the same time, both notice by these numbers.
-            group.is(RaftGroupId.randomId());
             LOG.info("the cluster begins with the data of this server");
         }
         // Others join when they have a copy of what lies before the first entry.
@@ -128,7 +125,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         Member self = group.member(name);
         AgreedState state = new AgreedState(group, log, data.files(), directory, replayer, office, standing);
         RaftServer.Builder builder = RaftServer.newBuilder()
-                .setServerId(RaftPeerId.valueOf(name))
+                .setServerId(self.id())
                 .setParameters(group.parameters())
                 .setProperties(properties(directory, host, self))
                 .setStateMachine(state)
@@ -141,26 +138,42 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
             builder.setGroup(alone ? group.only(self) : group.raft());
         }
         Consensus started = new Consensus(log, group, state, builder.build());
-        started.server.start();
-        if (id != null) {
-            started.learnMembers(id, office);
+        try {
+            started.server.start();
+            if (id != null) {
+                started.learnMembers(id, self, office);
+            }
+        } catch (IOException | RuntimeException failed) {
+            started.server.close();
+            throw failed;
         }
         Thread.ofVirtual().name("synap-cluster-check").start(() -> started.check(office, id != null || alone));
         if (id == null && !alone) {
-            started.joining =
-                    new Joining(group, self, place != null, standing.apply(null).setup(), office, started::enter);
+            Joining.Entry founder = founded -> started.found(founded, data);
+            Setup setup = standing.apply(null).setup();
+            started.joining = new Joining(group, self, place != null, setup, office, founder, started::enter);
             started.joining.start();
         }
         return started;
     }
 
     /** The cluster's own list of members counts, and not that of the configuration, which can be older. */
-    private void learnMembers(RaftGroupId id, Office office) throws IOException {
+    private void learnMembers(RaftGroupId id, Member self, Office office) throws IOException {
         Collection<RaftPeer> members = server.getDivision(id).getRaftConf().getCurrentPeers();
+        for (RaftPeer each : members) {
+            if (Member.name(each.getId()).equals(self.name()) && !each.getId().equals(self.id())) {
+                throw new MemberFolder.MovedException(self, each.getAddress());
+            }
+        }
+        if (members.size() > 1 && group.others(self.name()).isEmpty()) {
+            LOG.warn("cluster.nodes names only this server, so with an empty folder it would found a second cluster;"
+                    + " add the other members");
+        }
         group.has(members);
         if (!members.isEmpty()
                 && members.stream().noneMatch(each -> each.getId().equals(server.getId()))) {
-            String names = members.stream().map(each -> each.getId().toString()).collect(Collectors.joining(", "));
+            String names =
+                    members.stream().map(each -> Member.name(each.getId())).collect(Collectors.joining(", "));
             office.failed(new IOException("this server was removed from the cluster of " + names
                     + ", or has the folder of another server; start it with its own folder, or with an empty one"
                     + " (--data)"));
@@ -175,7 +188,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         try {
             for (int i = 0; !closing.await(CHECK_SECONDS, TimeUnit.SECONDS); i++) {
                 if (belongs && i < COMPARISONS) {
-                    group.ensureSame(server.getId().toString());
+                    compareClusters();
                 }
                 if (hasStopped() && closing.getCount() > 0) {
                     throw new IOException("this member has stopped to take part in the cluster");
@@ -188,6 +201,19 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         }
     }
 
+    /** @throws IOException if most members belong to another cluster, so that this server has the wrong folder */
+    private void compareClusters() throws IOException {
+        List<String> found = group.strangers(Member.name(server.getId()));
+        if (2 * found.size() > group.raft().getPeers().size()) {
+            throw new IOException("the folder of this server belongs to another cluster than "
+                    + String.join(" and ", found) + "; start it with its own folder, or with an empty one (--data)");
+        }
+        if (!found.isEmpty() && !found.equals(strangers)) {
+            LOG.warn("{} and this server have the folders of different clusters", String.join(", ", found));
+        }
+        strangers = found;
+    }
+
     private boolean hasStopped() {
         try {
             return server.getDivision(group.raft().getGroupId())
@@ -197,6 +223,16 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         } catch (IOException notFounded) {
             return false;
         }
+    }
+
+    /** All members have one history, named after the cluster, so that cursors and replicas can continue on any of them. */
+    private void found(RaftGroup founded, Source data) throws IOException {
+        UUID id = founded.getGroupId().getUuid();
+        HistoryId shared = new HistoryId(id.getMostSignificantBits(), id.getLeastSignificantBits());
+        var _ = data.manifest()
+                .change(own -> own.following(List.of(new History(
+                        shared, new History.Origin.Founded(), own.history().startedMillis()))));
+        enter(founded);
     }
 
     private void enter(RaftGroup into) throws IOException {
@@ -278,21 +314,11 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         // Each entry would be followed by one that says how far the members agree, which they learn from the leader as
         // well.
         properties.setBoolean(RaftServerConfigKeys.Log.LOG_METADATA_ENABLED_KEY, false);
-        properties.setBoolean(RaftServerConfigKeys.Log.PURGE_UPTO_SNAPSHOT_INDEX_KEY, true);
-        properties.setInt(RaftServerConfigKeys.Log.PURGE_GAP_KEY, PURGE_GAP);
-        properties.setLong(RaftServerConfigKeys.Log.PURGE_PRESERVATION_LOG_NUM_KEY, ENTRIES_KEPT);
+        // AgreedState decides when a place is kept and entries are deleted; Ratis asks for a place only when it stops.
+        properties.setInt(RaftServerConfigKeys.Log.PURGE_GAP_KEY, 1);
         properties.setBoolean(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_ENABLED_KEY, true);
-        properties.setLong(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_THRESHOLD_KEY, SNAPSHOT_ENTRIES);
+        properties.setLong(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_THRESHOLD_KEY, Long.MAX_VALUE);
         return properties;
-    }
-
-    /** Whether this member leads, or hears a leader. */
-    public boolean hasLeader() {
-        try {
-            return server.getDivision(group.raft().getGroupId()).getInfo().getLeaderId() != null;
-        } catch (IOException notFounded) {
-            return false;
-        }
     }
 
     /** What this member knows by itself. It answers at once. */
@@ -315,7 +341,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
                 server.getId(),
                 group.raft().getGroupId(),
                 calls.incrementAndGet(),
-                RaftPeerId.valueOf(successor),
+                group.member(successor).id(),
                 HAND_OVER_MILLIS_MAX));
         if (reply.isSuccess()) {
             return true;

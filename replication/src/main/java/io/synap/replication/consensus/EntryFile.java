@@ -1,6 +1,7 @@
 package io.synap.replication.consensus;
 
 import io.synap.replication.damage.DamagedException;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -8,6 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
@@ -20,8 +26,13 @@ import org.slf4j.LoggerFactory;
 final class EntryFile {
     private static final Logger LOG = LoggerFactory.getLogger(EntryFile.class);
     private static final String OPEN = "log_inprogress_";
+    private static final Pattern CLOSED = Pattern.compile("log_\\d+-(\\d+)");
+    /** That of CRC32C, with the bits in the order in which it takes them. */
+    private static final int POLYNOMIAL = 0x82f63b78;
+
     private static final int DEPTH = 3;
     private static final int TITLE_BYTES = 8;
+    private static final int LENGTH_BYTES_MAX = 3;
     private static final int CHECKSUM_BYTES = 4;
     private static final int ENTRY_BYTES_MAX = 2 << 20;
 
@@ -59,6 +70,28 @@ final class EntryFile {
         }
     }
 
+    /** The last entry of the newest file after which there are at least so many bytes or entries; -1 if there is none. */
+    static long lastOld(Path folder, long bytes, long entries) {
+        TreeMap<Long, Long> sizes = new TreeMap<>();
+        for (File group : Objects.requireNonNullElse(folder.toFile().listFiles(), new File[0])) {
+            // As File, because Ratis renames and deletes them meanwhile.
+            for (File each : Objects.requireNonNullElse(new File(group, "current").listFiles(), new File[0])) {
+                Matcher name = CLOSED.matcher(each.getName());
+                if (name.matches()) {
+                    sizes.put(Long.parseLong(name.group(1)), each.length());
+                }
+            }
+        }
+        long after = 0;
+        for (Map.Entry<Long, Long> each : sizes.descendingMap().entrySet()) {
+            if (after >= bytes || sizes.lastKey() - each.getKey() >= entries) {
+                return each.getKey();
+            }
+            after += each.getValue();
+        }
+        return -1;
+    }
+
     /**
      * Returns how many entries are left.
      *
@@ -76,12 +109,8 @@ final class EntryFile {
         if (isZero(end, bytes.length)) {
             return entries;
         }
-        if (!isTorn(end, entry.end()) || (entries <= applied && isFollowed(entry))) {
-            throw new DamagedException(
-                    path,
-                    end,
-                    "an entry of the cluster is damaged; start this server with an empty folder (--data), and it copies"
-                            + " the data of another member");
+        if (!isTorn(end, entry.end()) || hasFlippedBit(end, entry) || (entries <= applied && isFollowed(entry))) {
+            throw new DamagedException(path, end, "an entry of the cluster is damaged");
         }
         LOG.warn("{}: removed an incomplete entry at {}", path, end);
         try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
@@ -91,8 +120,11 @@ final class EntryFile {
         return entries;
     }
 
-    /** @param end where it ends, with its checksum; beyond the file if that is too short */
-    private record Entry(int end, boolean isIntact) {}
+    /**
+     * @param end where it ends, with its checksum; beyond the file if that is too short
+     * @param difference the bits in which its checksum is wrong; 0 also if it has none
+     */
+    private record Entry(int end, boolean isIntact, int difference) {}
 
     /** An entry has its length in the format of Protocol Buffers, its bytes, and the checksum of both. */
     private Entry entry(int start) {
@@ -106,13 +138,38 @@ final class EntryFile {
         }
         long end = (long) at + Math.max(0, length) + CHECKSUM_BYTES;
         if (length <= 0 || end > bytes.length) {
-            return new Entry((int) Math.min(end, Integer.MAX_VALUE), false);
+            return new Entry((int) Math.min(end, Integer.MAX_VALUE), false, 0);
         }
         int checked = (int) end - CHECKSUM_BYTES;
         CRC32C checksum = new CRC32C();
         checksum.update(bytes, start, checked - start);
-        return new Entry(
-                (int) end, (int) checksum.getValue() == ByteBuffer.wrap(bytes).getInt(checked));
+        int difference = (int) checksum.getValue() ^ ByteBuffer.wrap(bytes).getInt(checked);
+        return new Entry((int) end, difference == 0, difference);
+    }
+
+    /** Whether one changed bit explains what is wrong. Zeros in an entry do not prove that it was not written. */
+    private boolean hasFlippedBit(int start, Entry entry) {
+        for (int bit = 0; bit < Byte.SIZE * LENGTH_BYTES_MAX && start + bit / Byte.SIZE < bytes.length; bit++) {
+            byte mask = (byte) (1 << bit % Byte.SIZE);
+            bytes[start + bit / Byte.SIZE] ^= mask;
+            boolean explains = entry(start).isIntact();
+            bytes[start + bit / Byte.SIZE] ^= mask;
+            if (explains) {
+                return true;
+            }
+        }
+        if (entry.difference() == 0) {
+            return false;
+        }
+        // What a changed bit does to a checksum depends only on its distance from the end.
+        int effect = 1;
+        for (long bit = 0; bit < (long) Byte.SIZE * (entry.end() - start - CHECKSUM_BYTES); bit++) {
+            effect = (effect >>> 1) ^ (-(effect & 1) & POLYNOMIAL);
+            if (effect == entry.difference()) {
+                return true;
+            }
+        }
+        return Integer.bitCount(entry.difference()) == 1 && isFollowed(entry);
     }
 
     /** Whether a part of an entry was never written: its end is missing, or one of its sectors has only zeros. */

@@ -2,15 +2,13 @@ package io.synap.replication.consensus;
 
 import java.io.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.client.RaftClientConfigKeys;
 import org.apache.ratis.client.api.GroupManagementApi;
@@ -19,14 +17,12 @@ import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.proto.RaftProtos.LogInfoProto;
-import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.GroupInfoReply;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.retry.RetryPolicies;
 import org.apache.ratis.util.ProtoUtils;
@@ -46,6 +42,16 @@ public final class Group {
      * @param authorities those that have signed the members' certificates
      */
     public record Tls(File key, File certificate, File authorities) {}
+
+    /** How far the cluster of a server is. */
+    public enum Stage {
+        /** The server belongs to none. */
+        NONE,
+        /** It waits for the first election. */
+        FOUNDING,
+        /** It knows of entries. */
+        EXISTS
+    }
 
     /** Another server wants to found a cluster with other members. */
     static final class OtherListException extends IOException {
@@ -73,71 +79,61 @@ public final class Group {
 
     public Group(List<Member> members, @Nullable Tls tls) {
         this.tls = tls;
-        String list = members.stream().map(Member::toString).sorted().collect(Collectors.joining(","));
-        RaftGroupId id = RaftGroupId.valueOf(UUID.nameUUIDFromBytes(list.getBytes(StandardCharsets.UTF_8)));
-        this.raft = RaftGroup.valueOf(id, peers(members));
+        // Only the founder's number counts; the others take it over.
+        this.raft = RaftGroup.valueOf(RaftGroupId.randomId(), peers(members));
     }
 
     static List<RaftPeer> peers(List<Member> members) {
         return members.stream()
                 .map(each -> RaftPeer.newBuilder()
-                        .setId(each.name())
+                        .setId(each.id())
                         .setAddress(each.address())
                         .build())
                 .toList();
     }
 
     private List<Member> members() {
-        return raft.getPeers().stream()
-                .map(each -> new Member(each.getId().toString(), each.getAddress()))
+        return members(raft.getPeers());
+    }
+
+    private static List<Member> members(Collection<RaftPeer> peers) {
+        return peers.stream()
+                .map(each -> new Member(Member.name(each.getId()), each.getAddress()))
+                .sorted(Comparator.comparing(Member::name))
                 .toList();
+    }
+
+    /** The member that chooses the number of a new cluster. */
+    String founder() {
+        return members().getFirst().name();
     }
 
     RaftGroup raft() {
         return raft;
     }
 
-    /** @throws IOException if one of the others belongs to another cluster */
-    void ensureSame(String self) throws IOException {
+    /** The other members that answer, and belong to another cluster than this server. */
+    List<String> strangers(String self) {
+        List<String> strangers = new ArrayList<>();
         for (Member other : others(self)) {
-            List<RaftGroupId> ids;
             try {
-                ids = ask(
+                List<RaftGroupId> ids = ask(
                         other.name(),
-                        client -> client.getGroupManagementApi(RaftPeerId.valueOf(other.name()))
-                                .list()
-                                .getGroupIds());
+                        client ->
+                                client.getGroupManagementApi(other.id()).list().getGroupIds());
+                if (!ids.isEmpty() && !ids.contains(raft.getGroupId())) {
+                    strangers.add(other.name());
+                }
             } catch (IOException away) {
                 LOG.debug("{} does not answer yet", other.name(), away);
-                continue;
-            }
-            if (!ids.isEmpty() && !ids.contains(raft.getGroupId())) {
-                throw new IOException("the folder of this server belongs to another cluster than " + other.name()
-                        + "; start it with its own folder, or with an empty one (--data)");
             }
         }
+        return strangers;
     }
 
     /** The same cluster with one member, which others join later. */
     RaftGroup only(Member first) {
         return RaftGroup.valueOf(raft.getGroupId(), peers(List.of(first)));
-    }
-
-    /** @throws IOException if one of the others belongs to a cluster already */
-    void ensureNew(String self) throws IOException {
-        for (Member other : others(self)) {
-            boolean exists;
-            try {
-                exists = find(other);
-            } catch (IOException away) {
-                LOG.debug("{} does not answer yet", other.name(), away);
-                exists = false;
-            }
-            if (exists) {
-                throw new IOException("the cluster exists already, at " + other.name()
-                        + ", so it cannot begin with the data of this server; start with an empty folder (--data)");
-            }
-        }
     }
 
     /** The cluster has this number; its members are not known yet. */
@@ -202,7 +198,8 @@ public final class Group {
 
     private String ask(String name, Message request, TimeDuration patience) throws IOException {
         return ask(name, patience, client -> {
-            RaftClientReply reply = client.io().sendStaleRead(request, 0, RaftPeerId.valueOf(name));
+            RaftClientReply reply =
+                    client.io().sendStaleRead(request, 0, member(name).id());
             if (!reply.isSuccess()) {
                 throw new IOException(name + " refuses: " + reason(reply), reply.getException());
             }
@@ -245,8 +242,7 @@ public final class Group {
             try {
                 answer.complete(ask(
                         member.name(),
-                        client -> client.getGroupManagementApi(RaftPeerId.valueOf(member.name()))
-                                .info(raft.getGroupId())));
+                        client -> client.getGroupManagementApi(member.id()).info(raft.getGroupId())));
             } catch (IOException | RuntimeException away) {
                 LOG.debug("{} does not answer", member.name(), away);
                 answer.complete(null);
@@ -255,33 +251,49 @@ public final class Group {
         return answer.completeOnTimeout(null, ANSWER_MILLIS_MAX, TimeUnit.MILLISECONDS);
     }
 
-    /**
-     * Asks a member which cluster it belongs to.
-     *
-     * @return whether that cluster exists: the member knows of entries
-     */
-    public boolean find(Member member) throws IOException {
+    /** Asks a member which cluster it belongs to. If it belongs to one, that is the cluster of this group from here on. */
+    public Stage find(Member member) throws IOException {
         Optional<GroupInfoReply> answer = ask(member.name(), client -> {
-            GroupManagementApi groups = client.getGroupManagementApi(RaftPeerId.valueOf(member.name()));
+            GroupManagementApi groups = client.getGroupManagementApi(member.id());
             List<RaftGroupId> ids = groups.list().getGroupIds();
             return ids.isEmpty() ? Optional.empty() : Optional.of(groups.info(ids.getFirst()));
         });
         if (answer.isEmpty()) {
-            return false;
+            return Stage.NONE;
         }
         GroupInfoReply found = answer.get();
+        List<RaftPeer> peers = found.getConf()
+                .map(members -> ProtoUtils.toRaftPeers(members.getPeersList()))
+                .orElse(List.of());
         LogInfoProto log = found.getLogInfoProto();
-        if (!log.hasLastEntry() && !log.hasLastSnapshot()) {
-            int members =
-                    found.getConf().map(RaftConfigurationProto::getPeersCount).orElse(0);
-            if (members > 0 && !found.getGroup().getGroupId().equals(raft.getGroupId())) {
-                throw new OtherListException(member.name());
-            }
-            return false;
+        boolean exists = log.hasLastEntry() || log.hasLastSnapshot();
+        if (!exists && peers.isEmpty()) {
+            return Stage.NONE;
+        }
+        if (!exists && !members(peers).equals(members())) {
+            throw new OtherListException(member.name());
         }
         is(found.getGroup().getGroupId());
-        found.getConf().ifPresent(members -> has(ProtoUtils.toRaftPeers(members.getPeersList())));
-        return true;
+        has(peers);
+        return exists ? Stage.EXISTS : Stage.FOUNDING;
+    }
+
+    /** Whether the others have a leader without this server, so that they have everything that was acknowledged. */
+    boolean continuesWithout(String self) {
+        for (Member other : others(self)) {
+            try {
+                if (find(other) == Stage.EXISTS) {
+                    ClusterStatus status = status();
+                    return !status.leader().equals(self)
+                            && status.member(status.leader())
+                                    .filter(ClusterStatus.State::answers)
+                                    .isPresent();
+                }
+            } catch (IOException away) {
+                LOG.debug("{} does not answer", other.name(), away);
+            }
+        }
+        return false;
     }
 
     /**
@@ -326,7 +338,7 @@ public final class Group {
         RaftClientConfigKeys.Rpc.setRequestTimeout(properties, patience);
         return RaftClient.newBuilder()
                 .setProperties(properties)
-                .setLeaderId(RaftPeerId.valueOf(member))
+                .setLeaderId(member(member).id())
                 .setParameters(parameters())
                 .setRaftGroup(raft)
                 .setRetryPolicy(RetryPolicies.noRetry())

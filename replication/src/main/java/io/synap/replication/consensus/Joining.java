@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.protocol.RaftGroup;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +27,7 @@ final class Joining implements AutoCloseable {
     /** More would make every write slower, and not much safer. */
     private static final int VOTERS_MAX = 5;
 
-    private static final long LOOK_MILLIS = 300;
+    private static final long LOOK_MILLIS = 200;
     private static final long AGAIN_MILLIS = 3_000;
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(15);
     private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
@@ -36,6 +37,7 @@ final class Joining implements AutoCloseable {
     private final boolean copied;
     private final Setup setup;
     private final Office office;
+    private final Entry founder;
     private final Entry entry;
     private final long begin = System.nanoTime();
     private final CountDownLatch closing = new CountDownLatch(1);
@@ -48,14 +50,50 @@ final class Joining implements AutoCloseable {
 
     private String warned = "";
 
-    /** @param copied whether this server has a copy of the data of another member */
-    Joining(Group group, Member self, boolean copied, Setup setup, Office office, Entry entry) {
+    /**
+     * @param copied whether this server has a copy of the data of another member
+     * @param founder is used instead of the entry if the cluster is new
+     */
+    Joining(Group group, Member self, boolean copied, Setup setup, Office office, Entry founder, Entry entry) {
         this.group = group;
         this.self = self;
         this.copied = copied;
         this.setup = setup;
         this.office = office;
+        this.founder = founder;
         this.entry = entry;
+    }
+
+    /**
+     * Waits until all others say that they belong to no cluster. One that is silent could belong to one.
+     *
+     * @throws IOException if one of them belongs to a cluster, or does not answer in time
+     */
+    static void ensureNew(Group group, String self) throws IOException {
+        long begin = System.nanoTime();
+        for (Member other : group.others(self)) {
+            Group.Stage found = null;
+            while (found == null) {
+                try {
+                    found = group.find(other);
+                } catch (Group.OtherListException wrong) {
+                    throw wrong;
+                } catch (IOException away) {
+                    if (System.nanoTime() - begin > 2 * PATIENCE_NANOS) {
+                        throw new IOException(
+                                other.name()
+                                        + " does not answer, so it is not known whether the cluster exists already;"
+                                        + " start the other members first",
+                                away);
+                    }
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS));
+                }
+            }
+            if (found != Group.Stage.NONE) {
+                throw new IOException("the cluster exists already, at " + other.name()
+                        + ", so it cannot begin with the data of this server; start with an empty folder (--data)");
+            }
+        }
     }
 
     void start() {
@@ -79,8 +117,9 @@ final class Joining implements AutoCloseable {
     private boolean look() throws IOException {
         pauseMillis = LOOK_MILLIS;
         List<Member> away = new ArrayList<>();
+        boolean founding = group.founder().equals(self.name());
         for (Member other : group.others(self.name())) {
-            boolean found;
+            Group.Stage found;
             try {
                 found = group.find(other);
             } catch (Group.OtherListException wrong) {
@@ -91,9 +130,10 @@ final class Joining implements AutoCloseable {
                 away.add(other);
                 continue;
             }
-            if (found) {
+            if (found == Group.Stage.EXISTS) {
                 return join(other.name());
             }
+            founding |= found == Group.Stage.FOUNDING;
         }
         if (!away.isEmpty() && System.nanoTime() - begin > PATIENCE_NANOS) {
             warn("this server waits for members that do not answer: " + away);
@@ -106,9 +146,12 @@ final class Joining implements AutoCloseable {
             throw new IOException("cluster.nodes has " + members + " members, and at most " + VOTERS_MAX
                     + " can vote; start the others as replicas (replication.follow)");
         }
+        if (!founding) {
+            return false;
+        }
         LOG.info("founding the cluster {}", group.raft());
         warnIfEven(members);
-        entry.enter(group.raft());
+        founder.enter(group.raft());
         return true;
     }
 

@@ -1,5 +1,8 @@
 package io.synap.replication.consensus;
 
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.protocol.RaftPeerId;
+
 /**
  * A member of a cluster.
  *
@@ -16,6 +19,21 @@ public record Member(String name, String address) {
     @Override
     public String toString() {
         return name + "@" + address;
+    }
+
+    /** What Ratis calls it. Ratis keeps the first address that it learns for an id, so another address needs another id. */
+    RaftPeerId id() {
+        return RaftPeerId.valueOf(name + "_" + Integer.toHexString(address.hashCode()));
+    }
+
+    /** The name in an {@link #id}. */
+    static String name(RaftPeerId id) {
+        String text = id.toString();
+        return text.substring(0, Math.max(0, text.lastIndexOf('_')));
+    }
+
+    static String name(RaftPeerProto peer) {
+        return name(RaftPeerId.valueOf(peer.getId()));
     }
 
     public String host() {

@@ -39,7 +39,8 @@ public final class IncomingCopy implements Closeable {
 
     private static final String REPLACED = "replaced";
     private static final String DISCARDED = "discarded";
-    private static final String DAMAGED = "damaged-";
+    /** How the names of folders begin with data that was given up. */
+    public static final String DAMAGED = "damaged-";
 
     private final FileStore files;
     private final Path directory;
@@ -185,7 +186,8 @@ public final class IncomingCopy implements Closeable {
         }
     }
 
-    private static boolean isData(String name) {
+    /** Whether a file of a data directory is replaced by a copy. */
+    public static boolean isData(String name) {
         return name.equals(ManifestFile.NAME)
                 || name.equals(KeptTime.NAME)
                 || name.equals(HashSeed.NAME)

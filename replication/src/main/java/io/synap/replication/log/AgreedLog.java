@@ -93,6 +93,7 @@ public final class AgreedLog implements Journal, Closeable {
     private volatile long term;
     private volatile long number;
     private volatile SequenceVector agreedSequences;
+    private volatile long agreedTime;
 
     /**
      * @param sequences what the log contains
@@ -286,7 +287,7 @@ public final class AgreedLog implements Journal, Closeable {
         }
         number = itsNumber;
         records.add(entry, HEADER_BYTES);
-        Consumer<StateCheck> comparison = own ? check -> {} : this::compare;
+        Consumer<StateCheck> comparison = own ? check -> agreedTime = check.time() : this::compare;
         while (records.next(record, shard -> logged[shard], comparison)) {
             awaitRoom(record.bytes());
             if (own) {
@@ -294,6 +295,7 @@ public final class AgreedLog implements Journal, Closeable {
             } else {
                 replayer.replay(record);
             }
+            agreedTime = record.time();
             for (int i = 0; i < record.count(); i++) {
                 logged[record.shard(i)] = record.sequence(i);
             }
@@ -307,6 +309,7 @@ public final class AgreedLog implements Journal, Closeable {
     }
 
     private void compare(StateCheck check) {
+        agreedTime = check.time();
         // After a restart the state can have later operations already.
         if (check.sequence() == logged[check.shard()]) {
             checks.accept(check);
@@ -370,6 +373,11 @@ public final class AgreedLog implements Journal, Closeable {
     /** The number of the last entry in that term. */
     public long number() {
         return number;
+    }
+
+    /** The leader's time of the last operation or check that was applied; 0 if there was none since the start. */
+    public long time() {
+        return agreedTime;
     }
 
     /** Waits until the own log is durable. */
@@ -475,5 +483,10 @@ public final class AgreedLog implements Journal, Closeable {
         closed = true;
         stopProposing();
         records.close();
+    }
+
+    /** Gives up the memory of a closed log, which no thread may use any more. */
+    public void freeMemory() {
+        input.ring.release();
     }
 }

@@ -4,6 +4,7 @@ import io.synap.protocol.memory.Memory;
 import io.synap.replication.files.Checksum;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The ring buffer between appending threads and the writer. Thread-safe: any thread may claim and publish; only the log
@@ -27,10 +28,14 @@ final class LogRing {
     static final int EMPTY_BYTES = 8;
 
     // Immutable.
-    private final MemorySegment memory;
     private final long base;
     private final long capacity;
     private final long reserve;
+    private final long bytes;
+
+    /** Keeps the memory. */
+    @SuppressWarnings("unused")
+    private volatile @Nullable MemorySegment memory;
 
     // Written by appending threads.
     private final PaddedCounter claimed = new PaddedCounter();
@@ -42,17 +47,19 @@ final class LogRing {
     /** The reserve is how much all threads together may claim after asking for room. */
     LogRing(int capacity, int recordBytesMax, int appendersMax) {
         // Freed when unreachable, not when the log is closed, because a thread may still append.
-        this.memory = Arena.ofAuto().allocate(capacity + (long) recordBytesMax, 64);
-        this.base = memory.address();
+        this.bytes = capacity + (long) recordBytesMax;
+        MemorySegment allocated = Arena.ofAuto().allocate(bytes, 64);
+        this.memory = allocated;
+        this.base = allocated.address();
         this.capacity = capacity;
         this.reserve = (long) recordBytesMax * appendersMax;
         this.claimable = capacity - reserve;
     }
 
     /** Limits how far claims may be ahead of the writer to this many bytes, for which the disk has space. */
-    void limit(long bytes) {
-        room = bytes;
-        long limited = Math.max(0, Math.min(capacity, bytes) - reserve);
+    void limit(long roomBytes) {
+        room = roomBytes;
+        long limited = Math.max(0, Math.min(capacity, roomBytes) - reserve);
         if (limited != claimable) {
             claimable = limited;
         }
@@ -125,11 +132,16 @@ final class LogRing {
 
     /** A checksum whose window is the ring. */
     Checksum checksum() {
-        return new Checksum(base, memory.byteSize());
+        return new Checksum(base, bytes);
     }
 
     /** Whether a record at this position starts a new lap, so it is not adjacent in memory. */
     boolean beginsLap(long from, long position) {
         return (position & -capacity) != (from & -capacity);
+    }
+
+    /** Lets the memory be freed although the ring is still reachable. No thread may use it any more. */
+    void release() {
+        memory = null;
     }
 }

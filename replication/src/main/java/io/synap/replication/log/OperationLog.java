@@ -431,4 +431,9 @@ public final class OperationLog implements Journal, AutoCloseable {
             throw new IOException("the log had failed before it was closed", cause);
         }
     }
+
+    /** Gives up the memory of a closed log, which no thread may use any more. */
+    public void freeMemory() {
+        ring.release();
+    }
 }

@@ -30,7 +30,6 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -94,17 +93,17 @@ final class AgreedStateTest {
 
     @Test
     void aPlaceLiesBeforeAnUnfinishedRecord() throws Exception {
-        assertThat(state.takeSnapshot()).isNegative();
+        assertThat(state.keep()).isNegative();
         write(1, 10);
         apply();
-        assertThat(state.takeSnapshot()).isEqualTo(1);
+        assertThat(state.keep()).isEqualTo(1);
         write(1, LARGE_BYTES);
         apply();
-        assertThat(state.takeSnapshot()).isEqualTo(1);
+        assertThat(state.keep()).isEqualTo(1);
         while (!log.isBetweenRecords()) {
             apply();
         }
-        assertThat(state.takeSnapshot()).isEqualTo(index).isGreaterThan(2);
+        assertThat(state.keep()).isEqualTo(index).isGreaterThan(2);
         assertThat(Place.of(files, TestNode.DIRECTORY)).isEqualTo(new Place(TERM, index, TERM, index));
     }
 
@@ -112,7 +111,7 @@ final class AgreedStateTest {
     void aBackupBelongsToNoCluster() throws Exception {
         write(1, 10);
         apply();
-        assertThat(state.takeSnapshot()).isEqualTo(1);
+        assertThat(state.keep()).isEqualTo(1);
         Path backup = Path.of("/backup");
         Path restored = Path.of("/restored");
         Backup.create(member.persistence(), files, backup);
@@ -132,13 +131,14 @@ final class AgreedStateTest {
     @Test
     void aMemberThatIsTooFarBehindCopiesTheLeader() {
         ServerRpcProto leaderInfo = ServerRpcProto.newBuilder()
-                .setId(RaftPeerProto.newBuilder().setId(ByteString.copyFromUtf8("b")))
+                .setId(RaftPeerProto.newBuilder()
+                        .setId(new Member("b", "localhost:1").id().toByteString()))
                 .build();
         RoleInfoProto role = RoleInfoProto.newBuilder()
                 .setFollowerInfo(FollowerInfoProto.newBuilder().setLeaderInfo(leaderInfo))
                 .build();
         assertThat(state.notifyInstallSnapshotFromLeader(role, TermIndex.valueOf(1, 1)))
-                .isCompletedExceptionally();
+                .isNotDone();
         assertThat(told).containsExactly("copy b");
     }
 

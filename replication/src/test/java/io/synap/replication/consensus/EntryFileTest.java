@@ -35,19 +35,22 @@ final class EntryFileTest {
     Path folder;
 
     private Path file;
+    /** Whether the entries contain nothing else. */
+    private boolean zeros;
 
     /** Where each entry ends. */
     private final List<Integer> ends = new ArrayList<>();
 
     @BeforeEach
     void write() throws IOException {
+        ends.clear();
         file = Files.createDirectories(folder.resolve("group/current")).resolve("log_inprogress_0");
         SegmentedRaftLogOutputStream out = new SegmentedRaftLogOutputStream(
                 file.toFile(), false, 8 << 20, 4 << 20, ByteBuffer.allocateDirect(2 << 20));
         byte[] written = new byte[0];
         for (int i = 0; i < ENTRIES; i++) {
             byte[] data = new byte[i == 0 ? LARGEST : OTHERS];
-            Arrays.fill(data, (byte) (i + 1));
+            Arrays.fill(data, (byte) (zeros ? 0 : i + 1));
             out.write(LogEntryProto.newBuilder()
                     .setTerm(1)
                     .setIndex(i)
@@ -115,6 +118,29 @@ final class EntryFileTest {
         assertThatThrownBy(() -> EntryFile.repair(folder, -1))
                 .isInstanceOf(DamagedException.class)
                 .hasMessageContaining("log_inprogress_0 at byte " + ends.getFirst());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3, 5_000, OTHERS - 1})
+    void aFlippedBitIsNotTakenForAnIncompleteEntryWhateverItContains(int at) throws IOException {
+        zeros = true;
+        write();
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[ends.getFirst() + at] ^= 0x10;
+        Files.write(file, bytes);
+
+        assertThatThrownBy(() -> EntryFile.repair(folder, -1)).isInstanceOf(DamagedException.class);
+    }
+
+    @Test
+    void filesAreOldWhenEnoughBytesOrEntriesFollow() throws IOException {
+        for (String name : List.of("log_0-9", "log_10-19", "log_20-29", "log_30-99")) {
+            Files.write(file.resolveSibling(name), new byte[100]);
+        }
+
+        assertThat(EntryFile.lastOld(folder, 301, 1_000)).isEqualTo(-1);
+        assertThat(EntryFile.lastOld(folder, 200, 1_000)).isEqualTo(19);
+        assertThat(EntryFile.lastOld(folder, 1_000, 70)).isEqualTo(29);
     }
 
     @Test

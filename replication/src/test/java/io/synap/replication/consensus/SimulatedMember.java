@@ -189,7 +189,7 @@ final class SimulatedMember {
             persistence().snapshots().step();
         }
         if (random.nextInt(30) == 0) {
-            var _ = Objects.requireNonNull(state).takeSnapshot();
+            var _ = Objects.requireNonNull(state).keep();
         }
         if (deposed && random.nextInt(100) == 0) {
             log().depose(new IllegalStateException("another member may lead"));
@@ -257,7 +257,7 @@ final class SimulatedMember {
     void check(int index, Sample sample) {
         if (serves != 0 && isUp() && log().hasRoom(StateCheck.BYTES)) {
             Shard shard = engine().shard(index);
-            log().append(new StateCheck(index, shard.sequence(), sample, shard.digest(sample)));
+            log().append(new StateCheck(index, shard.sequence(), sample, shard.digest(sample), shard.time()));
         }
     }
 

@@ -1,10 +1,17 @@
 package io.synap.replication.shipping;
 
+import io.synap.protocol.Slots;
+import io.synap.replication.history.History;
+import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.LogPosition;
+import io.synap.replication.snapshot.Manifest;
+import io.synap.replication.snapshot.ManifestKeeper;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
 import java.util.zip.CRC32C;
 
-/** Changes what replicas confirm, for planted bugs. No state. */
+/** Changes what replicas confirm and what primaries know, for planted bugs. No state. */
 final class Forgery {
     private static final byte ACKNOWLEDGED = 8;
     private static final int APPLIED = 9;
@@ -27,5 +34,29 @@ final class Forgery {
         CRC32C crc = new CRC32C();
         crc.update(changed.array(), 4, frame.length - 4);
         return changed.putInt(0, (int) crc.getValue()).array();
+    }
+
+    /** A planted bug: histories seem to contain everything of those before them. */
+    static Source withoutBranches(Source source) {
+        long[] all = new long[Slots.SHARDS];
+        Arrays.fill(all, Long.MAX_VALUE);
+        List<History> histories = source.manifest().manifest().histories().stream()
+                .map(each -> each.origin() instanceof History.Origin.Branched from
+                        ? new History(
+                                each.id(),
+                                new History.Origin.Branched(from.parent(), SequenceVector.of(all), from.cause()),
+                                each.startedMillis())
+                        : each)
+                .toList();
+        ManifestKeeper wrong =
+                new ManifestKeeper(source.files(), source.directory(), new Manifest(histories, List.of(), 0));
+        return new Source(
+                source.directory(),
+                source.files(),
+                source.machine(),
+                source.log(),
+                source.snapshots(),
+                wrong,
+                source.hashSeed());
     }
 }

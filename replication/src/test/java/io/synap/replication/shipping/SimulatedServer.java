@@ -19,14 +19,11 @@ import io.synap.replication.clock.KeptTime;
 import io.synap.replication.copy.Following;
 import io.synap.replication.copy.HashSeed;
 import io.synap.replication.files.SimulatedFiles;
-import io.synap.replication.history.History;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.RecordBuilder;
 import io.synap.replication.log.SegmentNames;
-import io.synap.replication.snapshot.Manifest;
-import io.synap.replication.snapshot.ManifestKeeper;
 import io.synap.replication.snapshot.SnapshotOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,7 +32,6 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -69,7 +65,8 @@ final class SimulatedServer {
 
     private final Outcome outcome = new Outcome();
     private final List<ReplicaFeed> feeds = new ArrayList<>();
-    private String configured;
+    private final String configured;
+    private String followed = "";
     /** What the wall clock shows beside the virtual time; it jumps. */
     private long wallMillis;
 
@@ -126,7 +123,7 @@ final class SimulatedServer {
         HashSeed.keep(files, DIRECTORY, seed);
         engine = state;
         Source source = persistence().source(seed);
-        fed = world.bug == PlantedBug.WRONG_BRANCH_CHECK ? withoutBranches(source) : source;
+        fed = world.bug == PlantedBug.WRONG_BRANCH_CHECK ? Forgery.withoutBranches(source) : source;
         Timing timing = new Timing(world.network::nanos, this::now);
         replicas = new Replicas(source, timing);
         SequenceVector present = source.sequences();
@@ -150,31 +147,9 @@ final class SimulatedServer {
                     complete);
         }
         restartWanted = false;
+        followed = following.primary();
         world.note("started " + describe());
         world.checkConfirmed(this);
-    }
-
-    /** A planted bug: histories seem to contain everything of those before them. */
-    private Source withoutBranches(Source source) {
-        long[] all = new long[Slots.SHARDS];
-        Arrays.fill(all, Long.MAX_VALUE);
-        List<History> histories = source.manifest().manifest().histories().stream()
-                .map(each -> each.origin() instanceof History.Origin.Branched from
-                        ? new History(
-                                each.id(),
-                                new History.Origin.Branched(from.parent(), SequenceVector.of(all), from.cause()),
-                                each.startedMillis())
-                        : each)
-                .toList();
-        ManifestKeeper wrong = new ManifestKeeper(files, DIRECTORY, new Manifest(histories, List.of(), 0));
-        return new Source(
-                source.directory(),
-                source.files(),
-                source.machine(),
-                source.log(),
-                source.snapshots(),
-                wrong,
-                source.hashSeed());
     }
 
     private PersistenceOptions options(boolean follows) {
@@ -267,6 +242,7 @@ final class SimulatedServer {
     /** As the command of an administrator. */
     void follow(String primary, boolean replace) throws IOException {
         Following.at(files, DIRECTORY, configured).changed(primary, replace).keep(files, DIRECTORY);
+        followed = primary;
         restartWanted = true;
     }
 
@@ -279,6 +255,7 @@ final class SimulatedServer {
         feeds.clear();
         persistence().promote();
         Following.at(files, DIRECTORY, configured).changed("", false).keep(files, DIRECTORY);
+        followed = "";
         role = Role.PRIMARY;
     }
 
@@ -320,14 +297,14 @@ final class SimulatedServer {
         files = new SimulatedFiles();
     }
 
-    /** Whether it has got no copy since its disk was replaced. */
+    /** Whether its disk was replaced, and it has got no copy of a server with data since. */
     boolean isWiped() {
         return wiped;
     }
 
     /** Whether an administrator has told it to follow that server. */
-    boolean follows(SimulatedServer primary) throws IOException {
-        return Following.at(files, DIRECTORY, configured).primary().equals(primary.name);
+    boolean follows(SimulatedServer primary) {
+        return followed.equals(primary.name);
     }
 
     /** Whether it receives the log of that server. */
@@ -484,7 +461,8 @@ final class SimulatedServer {
         @Override
         public void complete() {
             role = Role.REPLICA;
-            wiped = false;
+            wiped = wiped
+                    && world.isWiped(Objects.requireNonNull(follower).status().address());
             world.checkConfirmed(SimulatedServer.this);
         }
 

@@ -107,7 +107,8 @@ final class Simulation implements AutoCloseable {
         long end = network.nanos() + CALM_NANOS_MAX;
         while (!isSettled()) {
             if (network.nanos() > end) {
-                throw new AssertionError("the replicas do not catch up: " + describe());
+                throw new AssertionError("the replicas do not catch up: " + describe()
+                        + (leader.isUp() ? "\n" + leader.replicas().status() : ""));
             }
             step();
             repair();
@@ -268,16 +269,21 @@ final class Simulation implements AutoCloseable {
 
     /** Opens a link for a replica. */
     Link connect(SimulatedServer replica, String primary) throws IOException {
-        SimulatedServer to = servers.stream()
-                .filter(each -> each.name.equals(primary))
-                .findFirst()
-                .orElseThrow();
+        SimulatedServer to = server(primary);
         if (!to.isUp() || to.role == SimulatedServer.Role.LOADING) {
             throw new IOException(primary + " does not accept connections");
         }
         SimulatedNetwork.End[] ends = network.connect(replica.name, primary);
         to.accept(ends[1]);
         return ends[0];
+    }
+
+    private SimulatedServer server(String name) {
+        return servers.get(name.charAt(0) - 'a');
+    }
+
+    boolean isWiped(String name) {
+        return server(name).isWiped();
     }
 
     // --- Checks ---
@@ -332,10 +338,7 @@ final class Simulation implements AutoCloseable {
         }
         long operations = operationsOf(leader);
         for (ReplicaStatus status : leader.replicas().status()) {
-            SimulatedServer replica = servers.stream()
-                    .filter(each -> each.name.equals(status.name()))
-                    .findFirst()
-                    .orElseThrow();
+            SimulatedServer replica = server(status.name());
             if (status.stage() == ReplicaStatus.Stage.STREAMING && replica.isStreaming(leader)) {
                 long real = operations - operationsOf(replica);
                 if (status.applied().operations() < real
@@ -397,6 +400,7 @@ final class Simulation implements AutoCloseable {
         }
         // The reported lag must end too.
         return leader.replicas().status().stream()
+                .filter(each -> each.stage() != ReplicaStatus.Stage.AWAY)
                 .allMatch(
                         each -> each.applied().equals(Lag.NONE) && each.synced().equals(Lag.NONE));
     }

@@ -44,6 +44,11 @@ class SimulationTest {
     }
 
     @Test
+    void bothReplicasLoseTheirDisksAndOneCopiesTheOther() {
+        run(1_337, PlantedBug.NONE);
+    }
+
+    @Test
     void aSeedRepeatsExactly() {
         assertThat(run(7, PlantedBug.NONE)).isNotEmpty().isEqualTo(run(7, PlantedBug.NONE));
     }

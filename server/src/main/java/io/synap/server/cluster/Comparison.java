@@ -122,7 +122,12 @@ final class Comparison implements AutoCloseable {
         try {
             if (node.role() == Role.PRIMARY) {
                 Sample sample = shard.sample(round);
-                log.append(new StateCheck(index, shard.sequence(), sample, shard.digest(sample)));
+                log.append(new StateCheck(
+                        index,
+                        shard.sequence(),
+                        sample,
+                        shard.digest(sample),
+                        node.time().now()));
             }
         } finally {
             shard.unlock();

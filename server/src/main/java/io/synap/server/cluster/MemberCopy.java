@@ -84,7 +84,9 @@ public final class MemberCopy implements AutoCloseable {
         String other = null;
         for (Member each : group.others(self)) {
             try {
-                int port = group.find(each) ? group.ask(each.name()).replicationPort() : 0;
+                int port = group.find(each) == Group.Stage.EXISTS
+                        ? group.ask(each.name()).replicationPort()
+                        : 0;
                 String address = each.host() + ":" + port;
                 if (address.equals(stored.following().primary())) {
                     misses = 0;
@@ -112,7 +114,7 @@ public final class MemberCopy implements AutoCloseable {
     private @Nullable Standing ask() {
         for (Member other : group.others(self)) {
             try {
-                if (group.find(other)) {
+                if (group.find(other) == Group.Stage.EXISTS) {
                     Standing answer = group.ask(other.name());
                     if (answer.place() != null) {
                         return answer;

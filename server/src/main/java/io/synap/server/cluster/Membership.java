@@ -62,6 +62,9 @@ public final class Membership implements AutoCloseable {
     private static final long ASK_AGAIN_MILLIS = 100;
     private static final int ASK_PAUSES_MAX = 20;
     private static final long AGREE_MILLIS_MAX = 1_000;
+    /** How old the data can be that a member shows to clients that accept older data. */
+    private static final long AGE_MILLIS_MAX = 3_000;
+
     private static final long STOP_MILLIS_MAX = 5_000;
 
     private final Parts parts;
@@ -110,10 +113,10 @@ public final class Membership implements AutoCloseable {
                 node::replay,
                 new Roles(),
                 this::standing);
-        leadership.heardBy(() -> {
-            Consensus open = consensus;
-            return open != null && open.hasLeader() && !comparison.hasFailed();
-        });
+        // The time of this member is the leader's once that has said where it is. It sends a check every second.
+        leadership.heardBy(() -> leadership.leader() != null
+                && node.time().now() - log.time() < AGE_MILLIS_MAX
+                && !comparison.hasFailed());
         comparison.start();
         others.start();
     }

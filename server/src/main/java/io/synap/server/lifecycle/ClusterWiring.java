@@ -2,6 +2,7 @@ package io.synap.server.lifecycle;
 
 import io.synap.replication.consensus.Group;
 import io.synap.replication.consensus.Member;
+import io.synap.replication.consensus.MemberFolder;
 import io.synap.replication.consensus.Setup;
 import io.synap.replication.log.AgreedLog;
 import io.synap.replication.shipping.ClientPorts;
@@ -19,6 +20,7 @@ import io.synap.server.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -106,6 +108,14 @@ final class ClusterWiring {
         membership.start();
         telemetry.add(new ClusterMetrics(membership, storage.node().time()));
         return membership;
+    }
+
+    /** Returns whether a member whose start has failed can start again, see {@link MemberFolder#repair}. */
+    static boolean repair(SynapConfig config, Throwable failure, Clock clock) throws IOException {
+        Group group = group(config);
+        return group != null
+                && MemberFolder.repair(
+                        group, config.cluster().node(), config.persistence().dir(), failure, clock);
     }
 
     private static Map<String, String> limits(SynapConfig config) {

@@ -379,6 +379,14 @@ final class Storage implements Stored, AutoCloseable {
             if (persistence != null) {
                 persistence.close();
             }
+        } finally {
+            // Libraries can refer to this server for some seconds, while the next one in this process needs the memory.
+            if (persistence != null) {
+                persistence.log().freeMemory();
+            }
+            if (agreed != null) {
+                agreed.freeMemory();
+            }
         }
     }
 }

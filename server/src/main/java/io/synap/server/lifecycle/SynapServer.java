@@ -29,7 +29,6 @@ import io.synap.server.telemetry.TopicMetrics;
 import io.synap.server.tls.PeerTls;
 import io.synap.server.tracing.Tracing;
 import io.vertx.core.Context;
-import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
@@ -39,11 +38,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,7 +55,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class SynapServer {
     private static final Logger LOG = LoggerFactory.getLogger(SynapServer.class);
-    private static final long EDGE_SECONDS_MAX = 20;
 
     private final ClusterWiring.Joining joining;
     private final SynapConfig config;
@@ -134,7 +131,20 @@ public final class SynapServer {
 
     /** As {@link #start(SynapConfig)}, with settings that {@link #reload} can read again. */
     public static SynapServer start(LoadedConfig loaded) throws IOException {
-        return start(loaded, Clock.systemUTC(), List.of(), TracingWiring.start(System.getenv()));
+        return startOrRepair(loaded, ClusterWiring::join);
+    }
+
+    /** The other members of a cluster replace what is damaged here. */
+    private static SynapServer startOrRepair(LoadedConfig loaded, ClusterWiring.Joining joining) throws IOException {
+        Clock clock = Clock.systemUTC();
+        try {
+            return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), joining);
+        } catch (IOException | CompletionException failed) {
+            if (!ClusterWiring.repair(loaded.config(), failed, clock)) {
+                throw failed;
+            }
+        }
+        return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), joining);
     }
 
     static SynapServer start(LoadedConfig loaded, Clock clock, List<AccessControl.Rule> rules, TracingWiring tracing)
@@ -225,7 +235,7 @@ public final class SynapServer {
                     () -> new RespMetricsWiring(telemetry, tracing.tracing()));
             resp = edge;
             live.onChange(changed -> edge.change(RespWiring.tuning(changed.resp())));
-            respPort = await(
+            respPort = Edges.await(
                     edge.start(), "resp", config.resp().host(), config.resp().port());
         }
         Group group = ClusterWiring.group(config);
@@ -233,7 +243,7 @@ public final class SynapServer {
                 new HttpWiring(config, storage, operations, telemetry, changes, pubSub, resp, copies, group);
         services = wiring.services(control, opened, rooms.live(), rooms.completions());
         if (config.http().enabled()) {
-            http = await(
+            http = Edges.await(
                     HttpEdge.start(
                             vertx,
                             wiring.setup(
@@ -297,7 +307,7 @@ public final class SynapServer {
                 "replication.port",
                 Objects.requireNonNull(replication).port()));
         open.values().removeIf(port -> port == 0);
-        return start(live.with(open), Clock.systemUTC(), List.of(), TracingWiring.start(System.getenv()), joining);
+        return startOrRepair(live.with(open), joining);
     }
 
     /** Whether the server ends to start again in the same process, because its data was replaced or its role has changed. */
@@ -432,8 +442,8 @@ public final class SynapServer {
         clean &= leaveCluster();
         changes.close();
         closeEmbedded();
-        clean &= stop("http", http == null ? null : http.stop());
-        clean &= stop("resp", resp == null ? null : resp.stop());
+        clean &= Edges.stop("http", http == null ? null : http.stop());
+        clean &= Edges.stop("resp", resp == null ? null : resp.stop());
         tls.close();
         rooms.completions().close();
         if (accounts != null) {
@@ -444,7 +454,7 @@ public final class SynapServer {
         }
         expiry.close();
         // After everything that writes, so that replicas have all that was acknowledged.
-        clean &= stop("replication", replication == null ? null : replication.stop());
+        clean &= Edges.stop("replication", replication == null ? null : replication.stop());
         try {
             storage.close();
         } catch (IOException failed) {
@@ -453,7 +463,7 @@ public final class SynapServer {
         }
         telemetry.close();
         tracing.close();
-        stop("vertx", vertx.close());
+        Edges.stop("vertx", vertx.close());
         end.countDown();
         return clean;
     }
@@ -464,31 +474,6 @@ public final class SynapServer {
         } catch (Exception failed) { // AutoCloseable allows any
             LOG.error("the cluster could not be left", failed);
             return false;
-        }
-    }
-
-    private static boolean stop(String what, @Nullable Future<?> stopping) {
-        if (stopping == null) {
-            return true;
-        }
-        try {
-            stopping.await(EDGE_SECONDS_MAX, TimeUnit.SECONDS);
-            return true;
-        } catch (TimeoutException | RuntimeException failed) {
-            LOG.error("{} did not stop cleanly", what, failed);
-            return false;
-        }
-    }
-
-    private static <T> T await(Future<T> starting, String edge, String host, int port) throws IOException {
-        try {
-            return starting.await(EDGE_SECONDS_MAX, TimeUnit.SECONDS);
-        } catch (Exception failed) { // also checked ones, which await does not declare
-            if (failed instanceof InterruptedException) {
-                Thread.currentThread().interrupt();
-                throw new InterruptedIOException("the start was interrupted");
-            }
-            throw new ListenException(edge, host, port, failed);
         }
     }
 }

@@ -2,11 +2,9 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.Eventually;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -19,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
         disabledReason = "it takes long; see CONTRIBUTING.md")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterDataTest {
-    private static final Pattern VOTES = Pattern.compile("\"role\":\"(leader|voter)\",\"answers\":true");
 
     @TempDir
     Path folder;
@@ -43,7 +40,7 @@ class ClusterDataTest {
             members.write("after", "2");
             members.awaitOnAll("after", "2");
             // Each counts: two of three are enough.
-            Eventually.until(() -> VOTES.matcher(members.status(0)).results().count() == ClusterProcesses.COUNT);
+            members.awaitVoters();
             members.get(0).kill();
             members.write("later", "3");
             members.start(0);

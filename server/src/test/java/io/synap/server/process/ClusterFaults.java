@@ -38,11 +38,17 @@ final class ClusterFaults {
     private final Random random;
     private final List<Fault> faults = new ArrayList<>();
 
-    /** @param hosts null if the members have none, so that their network cannot be cut */
-    ClusterFaults(ClusterProcesses members, @Nullable Hosts hosts, Random random) {
+    /**
+     * @param hosts null if the members have none, so that their network cannot be cut
+     * @param losesData whether members lose their data, after which they are removed and added again; that takes long
+     */
+    ClusterFaults(ClusterProcesses members, @Nullable Hosts hosts, boolean losesData, Random random) {
         this.members = members;
         this.random = random;
-        faults.addAll(List.of(this::kill, this::killAll, this::pause));
+        faults.addAll(List.of(this::kill, this::killAll, this::pause, this::drain));
+        if (losesData) {
+            faults.addAll(List.of(this::wipe, this::flip));
+        }
         if (hosts != null) {
             faults.addAll(List.of(
                     () -> cut(hosts, "reaches nobody", (it, from, to) -> from == it || to == it),
@@ -91,6 +97,32 @@ final class ClusterFaults {
         members.get(victim).kill();
         sleep(random.nextInt(FAULT_MILLIS_MAX));
         members.start(victim);
+    }
+
+    private void drain() {
+        int victim = victim("is drained");
+        var _ = members.http(next(victim), "POST", "/cluster/drain", "{\"node\":\"n" + victim + "\"}");
+    }
+
+    private void wipe() throws IOException {
+        int victim = killAlone("loses its disk");
+        members.wipe(victim);
+        members.awaitVoters();
+    }
+
+    private void flip() throws IOException {
+        int victim = killAlone("has a flipped bit");
+        members.damage(victim, random.nextBoolean() ? "log_" : "log-", 20 + random.nextInt(5_000));
+        members.write("ready", "without n" + victim);
+        members.awaitVoters();
+    }
+
+    /** The cluster survives the loss of one disk only while the other members have theirs and run. */
+    private int killAlone(String fault) {
+        members.awaitVoters();
+        int victim = victim(fault);
+        members.get(victim).kill();
+        return victim;
     }
 
     private void killAll() {

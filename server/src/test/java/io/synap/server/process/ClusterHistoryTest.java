@@ -18,11 +18,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Clients use a cluster while faults happen to its members; afterwards it must have answered as one server would.
- * -Dsynap.seconds=N sets for how long, and -Dsynap.seed=N the faults.
+ * -Dsynap.seconds=N sets for how long, -Dsynap.seed=N the faults, and -Dsynap.confirm=lease how the leader reads. From a minute on,
+ * members also lose their data.
  */
-@Timeout(value = 1, unit = TimeUnit.HOURS)
+@Timeout(value = 3, unit = TimeUnit.HOURS)
 class ClusterHistoryTest {
     private static final long SECONDS = Long.getLong("synap.seconds", 8);
+    private static final String CONFIRM = System.getProperty("synap.confirm", "quorum");
     private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
     /** The longest is longer than most pauses, so that a paused leader still answers, and must not show what is old by then. */
     private static final int[] REPLY_MILLIS_MAX = {500, 1_500, 8_000};
@@ -42,7 +44,7 @@ class ClusterHistoryTest {
     @Test
     void membersTogetherAnswerAsOneServer() throws Exception {
         try (Hosts hosts = hosts();
-                ClusterProcesses members = ClusterProcesses.on(hosts, folder, "cluster.confirm=quorum")) {
+                ClusterProcesses members = ClusterProcesses.on(hosts, folder, "cluster.confirm=" + CONFIRM)) {
             disturb(members, hosts);
         }
     }
@@ -84,7 +86,7 @@ class ClusterHistoryTest {
             Random random = new Random(SEED + 1 + clients.size());
             clients.add(Thread.ofVirtual().start(() -> use(members, each, random)));
         }
-        int faults = new ClusterFaults(members, hosts, new Random(SEED)).disturb(SECONDS);
+        int faults = new ClusterFaults(members, hosts, SECONDS >= 60, new Random(SEED)).disturb(SECONDS);
         leader = members.write("ready", "again");
         members.awaitOnAll("ready", "again");
         over = true;

@@ -3,6 +3,7 @@ package io.synap.server.process;
 import io.synap.server.Eventually;
 import io.synap.server.tls.TestAuthority;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -14,7 +15,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -43,7 +46,7 @@ final class ClusterProcesses implements AutoCloseable {
     private ClusterProcesses(Path folder, @Nullable Hosts hosts, List<Integer> ports, String... settings) {
         this.folder = folder;
         this.hosts = hosts;
-        this.ports = ports;
+        this.ports = new CopyOnWriteArrayList<>(ports);
         this.settings = List.of(settings);
         startAll();
     }
@@ -145,6 +148,37 @@ final class ClusterProcesses implements AutoCloseable {
                 Files.delete(each);
             }
         }
+    }
+
+    /** From its next start on, a member has another port for the others. */
+    void move(int member) throws IOException {
+        ports.set(member, freePorts().getFirst());
+    }
+
+    /** Changes a bit of the first file of a member that does not run, among those with such a name. */
+    void damage(int member, String prefix, int at) throws IOException {
+        try (Stream<Path> files = Files.walk(data(member))) {
+            Path file = files.filter(each -> each.getFileName().toString().startsWith(prefix))
+                    .filter(each -> !each.toString().contains("damaged-")
+                            && !each.toString().contains("replaced"))
+                    .min(Comparator.naturalOrder())
+                    .orElseThrow();
+            try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
+                open.seek(at);
+                int present = open.read();
+                open.seek(at);
+                open.write(present ^ 1);
+            }
+        }
+    }
+
+    /** Waits until all members vote and answer. */
+    void awaitVoters() {
+        Pattern votes = Pattern.compile("\"role\":\"(leader|voter)\",\"answers\":true");
+        // One that has lost its data is listed until it is removed, but does not answer reads before it was added
+        // again.
+        startMissing();
+        Eventually.until(() -> votes.matcher(status(awaitLeader())).results().count() == COUNT);
     }
 
     ServerProcess get(int member) {

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -149,6 +148,37 @@ class ClusterTest {
     }
 
     @Test
+    void allMembersHaveOneHistory() {
+        Set<String> histories = new HashSet<>();
+        for (int i = 0; i < ClusterProcesses.COUNT; i++) {
+            String info = String.valueOf(members.call(i, "INFO", "replication"));
+            histories.add(info.replaceFirst("(?s).*master_replid:(\\w+).*", "$1"));
+        }
+        assertThat(histories).singleElement().asString().hasSize(32);
+    }
+
+    @Test
+    void aMemberThatReturnsShowsNothingThatIsOlderThanThreeSeconds() throws Exception {
+        int leader = members.write("a", "old");
+        members.awaitOnAll("a", "old");
+        int away = (leader + 1) % ClusterProcesses.COUNT;
+        try (RespClient reader = members.connect(away, 0)) {
+            assertThat(reader.call("READONLY")).isEqualTo("OK");
+            members.get(away).pause();
+            assertThat(members.call(leader, "SET", "a", "new")).isEqualTo("OK");
+            assertThat(members.call(leader, "SET", "three seconds", "x", "PX", "3200"))
+                    .isEqualTo("OK");
+            Eventually.until(() -> Long.valueOf(0).equals(members.call(leader, "EXISTS", "three seconds")));
+            reader.send("GET", "a");
+            reader.flush();
+
+            members.get(away).resume();
+
+            assertThat(answerOf(reader)).isNotEqualTo("old");
+        }
+    }
+
+    @Test
     void clientsThatKnowTheSlotsAreSentToTheLeader() throws Exception {
         int leader = members.write("a", "1");
         String address = "127.0.0.1:" + members.get(leader).respPort();
@@ -196,8 +226,7 @@ class ClusterTest {
         members.awaitOnAll("b", "2");
         // From here on it is needed for a majority.
         int other = (leader + 2) % ClusterProcesses.COUNT;
-        Pattern votes = Pattern.compile("\"n" + lost + "\"[^}]*\"role\":\"voter\",\"answers\":true");
-        Eventually.until(() -> votes.matcher(members.status(leader)).find());
+        members.awaitVoters();
         members.get(other).kill();
         members.write("c", "3");
         members.start(other);

@@ -1,0 +1,86 @@
+package io.synap.replication.consensus;
+
+import io.synap.replication.DataDirectory;
+import io.synap.replication.StartRefusedException;
+import io.synap.replication.copy.IncomingCopy;
+import io.synap.replication.damage.DamagedException;
+import io.synap.replication.files.DiskFiles;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.snapshot.ManifestFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.ratis.protocol.exceptions.ChecksumException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Lets a member join again that cannot start with its folder. No state. */
+public final class MemberFolder {
+    /** The cluster knows a member under another address than its configuration. */
+    static final class MovedException extends IOException {
+        MovedException(Member self, String known) {
+            super("the cluster knows " + self.name() + " at " + known + ", not at " + self.address()
+                    + "; a member can change its address only while the others run and have a leader");
+        }
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(MemberFolder.class);
+
+    private MemberFolder() {}
+
+    /**
+     * Puts aside what has kept a member from starting, if the others continue without it. Otherwise the folder can be the last one
+     * with some writes, and stays as it is.
+     *
+     * @param group as the configuration names it
+     * @param failure why the start has failed; nothing of it may run any more
+     * @return whether the member can start
+     */
+    public static boolean repair(Group group, String self, Path directory, Throwable failure, Clock clock)
+            throws IOException {
+        boolean moved = failure instanceof MovedException;
+        if (!(moved || isDamage(failure)) || !Place.isMember(directory) || !group.continuesWithout(self)) {
+            return false;
+        }
+        FileStore files = new DiskFiles();
+        try (Closeable _ = DataDirectory.lock(directory, files)) {
+            // In this order: without its votes the member joins as a new one, and without a manifest the rest is
+            // damaged.
+            List<String> names = new ArrayList<>(List.of(Place.FOLDER));
+            if (!moved || !files.exists(directory.resolve(Place.NAME))) {
+                names.addAll(List.of(ManifestFile.NAME, Place.NAME));
+                names.addAll(files.list(directory).stream()
+                        .filter(IncomingCopy::isData)
+                        .toList());
+            }
+            Path aside = directory.resolve(IncomingCopy.DAMAGED + clock.millis());
+            files.createDirectories(aside);
+            for (String name : names) {
+                if (files.exists(directory.resolve(name))) {
+                    files.rename(directory.resolve(name), aside.resolve(name));
+                    files.syncDirectory(directory);
+                }
+            }
+            files.syncDirectory(aside);
+            String reason = moved
+                    ? "it has another address"
+                    : String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
+            LOG.warn("this server joins the cluster again, and keeps its former files in {}: {}", aside, reason);
+        }
+        return true;
+    }
+
+    private static boolean isDamage(Throwable failure) {
+        for (Throwable each = failure; each != null; each = each.getCause()) {
+            if (each instanceof DamagedException
+                    || each instanceof ChecksumException
+                    || (each instanceof StartRefusedException refused && refused.isDamage())) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,134 @@
+package io.synap.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.server.Eventually;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Members that return with a damaged or a wrong folder, at another address, or after a long time. */
+@EnabledIfSystemProperty(
+        named = "synap.cluster",
+        matches = "all",
+        disabledReason = "it takes long; see CONTRIBUTING.md")
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
+class ClusterRepairTest {
+    private static final int AWAY = 0;
+
+    @TempDir
+    Path folder;
+
+    private ClusterProcesses members;
+
+    @BeforeEach
+    void start() throws IOException {
+        members = new ClusterProcesses(folder);
+        members.write("a", "x".repeat(5_000));
+        members.startMissing();
+        assertThat(members.get(AWAY).stop()).isZero();
+    }
+
+    @AfterEach
+    void stop() {
+        members.close();
+    }
+
+    /** The member has all data, and is needed for a majority. */
+    private void assertTakesPart() {
+        members.awaitVoters();
+        members.awaitOnAll("a", "x".repeat(5_000));
+        members.get(AWAY + 1).kill();
+        members.write("b", "1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"log-, 3000", "log_, 20", "MANIFEST, 30"})
+    void damageIsRepairedFromTheOthers(String file, int at) throws IOException {
+        members.damage(AWAY, file, at);
+
+        members.start(AWAY);
+
+        assertThat(members.get(AWAY).log()).contains("joins the cluster again", "damaged-");
+        assertTakesPart();
+    }
+
+    @Test
+    void damagedDataStaysWhileTheOthersAreAway() throws IOException {
+        members.get(AWAY + 1).kill();
+        members.get(AWAY + 2).kill();
+        members.damage(AWAY, "log-", 3_000);
+
+        assertThatThrownBy(() -> members.start(AWAY)).hasMessageContaining("Nothing was changed");
+
+        assertThat(members.data(AWAY).toFile().list()).noneMatch(name -> name.startsWith("damaged-"));
+    }
+
+    @Test
+    void aMemberReturnsAtAnotherAddress() throws IOException {
+        members.move(AWAY);
+
+        members.start(AWAY);
+
+        assertTakesPart();
+    }
+
+    @Test
+    void onlyTheMemberWithTheFolderOfAnEarlierClusterStops() throws Exception {
+        members.close();
+        Path earlier = Files.move(members.data(AWAY), folder.resolve("earlier"));
+        members.wipe(AWAY + 1);
+        members.wipe(AWAY + 2);
+        members.startAll();
+        members.startMissing();
+        members.close();
+        members.wipe(AWAY);
+        Files.move(earlier, members.data(AWAY));
+
+        members.startAll();
+
+        assertThat(members.get(AWAY).process().waitFor(60, TimeUnit.SECONDS)).isTrue();
+        assertThat(members.get(AWAY).log()).contains("belongs to another cluster than n1 and n2");
+        assertThat(members.call(members.write("b", "1"), "GET", "a")).isNull();
+    }
+
+    @Test
+    void aMemberThatNeedsDeletedEntriesReturnsWhileClientsWrite() throws IOException {
+        String large = "x".repeat(2 << 20);
+        int leader = members.write("b", "0");
+        Path entries = members.data(leader).resolve("consensus");
+        Eventually.until(() -> {
+            for (int i = 0; i < 10; i++) {
+                members.write("large", large);
+            }
+            return !hasFirstEntry(entries);
+        });
+
+        try (LeaderWriter writer = new LeaderWriter(members, "number")) {
+            members.start(AWAY);
+            members.awaitVoters();
+            writer.awaitMore(100);
+        }
+
+        assertThat(members.get(AWAY).log()).containsOnlyOnce("too far behind");
+        assertTakesPart();
+    }
+
+    private static boolean hasFirstEntry(Path entries) {
+        return Stream.of(entries.toFile().listFiles())
+                .flatMap(group ->
+                        Stream.of(group.toPath().resolve("current").toFile().list()))
+                .anyMatch(name -> name.startsWith("log_0-") || name.equals("log_inprogress_0"));
+    }
+}
