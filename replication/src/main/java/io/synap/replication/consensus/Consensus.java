@@ -37,6 +37,7 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.AtomicFileOutputStream;
+import org.apache.ratis.util.FileUtils;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -249,9 +250,14 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
      *
      * @param place what the copy contains
      */
-    public static void takeMembers(Path directory, Place place, ClusterStatus status) throws IOException {
+    public static void takeMembers(Path directory, String self, Place place, ClusterStatus status) throws IOException {
         RaftGroupId id = idOf(directory);
         if (id == null) {
+            return;
+        }
+        if (status.member(self).isEmpty()) {
+            // It fell behind while it was being added, and joins again.
+            FileUtils.deleteFully(directory.resolve(Place.FOLDER));
             return;
         }
         LogEntryProto entry = LogEntryProto.newBuilder()
@@ -268,7 +274,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
     }
 
     /** The number of the cluster that a directory belongs to; null if it belongs to none. */
-    private static @Nullable RaftGroupId idOf(Path directory) throws IOException {
+    static @Nullable RaftGroupId idOf(Path directory) throws IOException {
         Path folder = directory.resolve(Place.FOLDER);
         if (!Files.exists(folder)) {
             return null;

@@ -2,6 +2,7 @@ package io.synap.replication.consensus;
 
 import io.synap.replication.DataDirectory;
 import io.synap.replication.StartRefusedException;
+import io.synap.replication.copy.Following;
 import io.synap.replication.copy.IncomingCopy;
 import io.synap.replication.damage.DamagedException;
 import io.synap.replication.files.DiskFiles;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.exceptions.ChecksumException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,17 +47,20 @@ public final class MemberFolder {
         if (!(moved || isDamage(failure)) || !Place.isMember(directory) || !group.continuesWithout(self)) {
             return false;
         }
+        RaftGroupId own = Consensus.idOf(directory);
+        if (own != null && !own.equals(group.raft().getGroupId())) {
+            throw new IOException(
+                    "the folder of this server belongs to another cluster; start it with its own folder, or with an"
+                            + " empty one (--data)",
+                    failure);
+        }
         FileStore files = new DiskFiles();
         try (Closeable _ = DataDirectory.lock(directory, files)) {
             // In this order: without its votes the member joins as a new one, and without a manifest the rest is
             // damaged.
-            List<String> names = new ArrayList<>(List.of(Place.FOLDER));
-            if (!moved || !files.exists(directory.resolve(Place.NAME))) {
-                names.addAll(List.of(ManifestFile.NAME, Place.NAME));
-                names.addAll(files.list(directory).stream()
-                        .filter(IncomingCopy::isData)
-                        .toList());
-            }
+            List<String> names = new ArrayList<>(List.of(Place.FOLDER, ManifestFile.NAME, Place.NAME, Following.NAME));
+            names.addAll(
+                    files.list(directory).stream().filter(IncomingCopy::isData).toList());
             Path aside = directory.resolve(IncomingCopy.DAMAGED + clock.millis());
             files.createDirectories(aside);
             for (String name : names) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param completeAt before these sequences, the content is not the state of any moment, and must not be shown
  */
 public record Following(String primary, String configured, boolean replaces, SequenceVector completeAt) {
-    static final String NAME = "REPLICA";
+    public static final String NAME = "REPLICA";
 
     private static final String TITLE = "synap-replica 1";
     private static final String NONE = "-";

@@ -46,7 +46,7 @@ final class LogRing {
 
     /** The reserve is how much all threads together may claim after asking for room. */
     LogRing(int capacity, int recordBytesMax, int appendersMax) {
-        // Freed when unreachable, not when the log is closed, because a thread may still append.
+        // Freed when unreachable or released, not when the log is closed, because a thread may still append.
         this.bytes = capacity + (long) recordBytesMax;
         MemorySegment allocated = Arena.ofAuto().allocate(bytes, 64);
         this.memory = allocated;

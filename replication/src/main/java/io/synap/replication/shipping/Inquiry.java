@@ -1,5 +1,8 @@
 package io.synap.replication.shipping;
 
+import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.snapshot.Manifest;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -13,9 +16,10 @@ public final class Inquiry {
     /**
      * Waits for the answer, and closes the link.
      *
+     * @return whether this server has a later history than that one, so that following it replaces data
      * @throws IOException if this server cannot follow the other one; the message says why
      */
-    public static void ask(Link link, Source source, ReplicaOptions options, Timing timing) throws IOException {
+    public static boolean ask(Link link, Source source, ReplicaOptions options, Timing timing) throws IOException {
         Greeting greeting = new Greeting(source, options);
         Thread waiting = Thread.currentThread();
         long start = timing.nanos().getAsLong();
@@ -37,7 +41,9 @@ public final class Inquiry {
                     case Message.Refusal(boolean lasting, String reason) -> throw new IOException(reason);
                     case Message.Welcome accepted -> {
                         greeting.check(accepted);
-                        return;
+                        Manifest own = source.manifest().manifest();
+                        HistoryId its = accepted.manifest().history().id();
+                        return !own.history().id().equals(its) && own.continues(its, SequenceVector.ZERO);
                     }
                     default -> throw new IOException("it has sent an unexpected message");
                 }

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -232,6 +233,22 @@ final class AgreedLogTest {
         leader.agree(TERM, next());
         assertThat(leader.log.synced()).isEqualTo(later);
         awaitTrue(this::isLeased);
+    }
+
+    @Test
+    void theLeaseEndsForGoodBeforeAnotherMemberIsAskedToLead() throws Exception {
+        agreeUntil(leader.write(1, "a", 10));
+        FutureTask<Boolean> resigning = new FutureTask<>(() -> leader.log.resign(20_000));
+        Thread.startVirtualThread(resigning);
+        leader.agree(TERM, next());
+        assertThat(resigning.get()).isTrue();
+
+        assertThat(leader.log.proof()).as("a read waits").isGreaterThan(leader.log.synced());
+
+        // Nobody has taken over yet, but the member that was asked still can.
+        leader.log.lead(TERM, proposed::add);
+        agreeUntil(leader.write(1, "b", 10));
+        assertThat(leader.log.proof()).as("each read needs a proof").isGreaterThan(leader.log.synced());
     }
 
     /** Whether reads need no proof, just after an entry was agreed on. */

@@ -143,7 +143,7 @@ public final class MemberCopy implements AutoCloseable {
     private void join(Place place, ClusterStatus status) throws IOException {
         // In this order: a place is only true for data that is on the disk.
         source().log().awaitSynced(source().log().appended());
-        Consensus.takeMembers(source().directory(), place, status);
+        Consensus.takeMembers(source().directory(), self, place, status);
         place.keep(source().files(), source().directory());
         stored.change(stored.following().changed("", false));
         LOG.info("this server has the data of the cluster, and takes part again");

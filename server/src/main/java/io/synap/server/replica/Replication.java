@@ -204,20 +204,18 @@ public final class Replication implements ReplicationAdmin {
             return false;
         }
         Following wanted = present.changed(address.toString(), replace);
+        boolean goesBack;
         try (PeerClient client = new PeerClient(parts.vertx(), parts.tls(), address)) {
-            Inquiry.ask(client.connect(), source, options(wanted, () -> {}), timing);
+            goesBack = Inquiry.ask(client.connect(), source, options(wanted, () -> {}), timing);
         } catch (IOException refused) {
             throw cannotFollow(address, refused);
         }
-        becomeReplica(address);
+        becomeReplica(address, replace || goesBack);
         return true;
     }
 
-    /**
-     * Another command can have changed the role while the primary was asked. The primary has accepted this server's data,
-     * so what it does not have of it can be replaced.
-     */
-    private synchronized void becomeReplica(PeerAddress address) throws IOException {
+    /** Another command can have changed the role while the primary was asked. */
+    private synchronized void becomeReplica(PeerAddress address, boolean replace) throws IOException {
         if (closed) {
             throw new SynapException(ErrorCode.STARTING, "the server restarts, because its role has changed");
         }
@@ -228,7 +226,7 @@ public final class Replication implements ReplicationAdmin {
             node.become(Role.LOADING);
         }
         try {
-            parts.stored().change(parts.stored().following().changed(address.toString(), true));
+            parts.stored().change(parts.stored().following().changed(address.toString(), replace));
         } catch (IOException failed) {
             parts.restart().run();
             throw failed;

@@ -97,6 +97,17 @@ class ReplicationServerTest {
     }
 
     @Test
+    void aReplicaThatWasPromotedByMistakeReturnsByCommand() {
+        followWithRedis();
+        assertThat(two.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
+        assertThat(two.redis("SET", "mistake", "x")).isEqualTo("OK");
+
+        followWithRedis();
+
+        assertThat(two.redis("MGET", "a", "mistake")).isEqualTo(Arrays.asList("1", null));
+    }
+
+    @Test
     void redisCommandsDescribeBothSides() {
         String port = Integer.toString(one.respPort());
         followWithRedis();
