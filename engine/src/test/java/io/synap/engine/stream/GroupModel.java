@@ -42,6 +42,9 @@ final class GroupModel {
     long cursor;
     private long deliveryCounter;
 
+    /** A dead letter that is delivered again has been idle since its last delivery. */
+    private final Map<Long, Long> lastDelivered = new TreeMap<>();
+
     GroupModel(Config config) {
         this.config = config;
     }
@@ -171,6 +174,7 @@ final class GroupModel {
     }
 
     private void die(long offset, String reason) {
+        lastDelivered.put(offset, Objects.requireNonNull(pending.get(offset)).deliveredAt);
         pending.remove(offset);
         finished.add(offset);
         dead.put(offset, reason);
@@ -185,7 +189,9 @@ final class GroupModel {
             return false;
         }
         dead.remove(offset);
-        pending.put(offset, new Entry());
+        Entry entry = new Entry();
+        entry.deliveredAt = lastDelivered.getOrDefault(offset, 0L);
+        pending.put(offset, entry);
         return true;
     }
 
