@@ -67,8 +67,8 @@ final class Admission {
         }
         HistoryId history = own.history().id();
         boolean same = history.equals(hello.manifest().history().id());
-        // An administrator who asks has chosen this server, although the replica has followed a later one.
-        boolean later = !same && !hello.asks() && hello.manifest().continues(history, SequenceVector.ZERO);
+        // The command to follow may choose this server, although the replica has followed a later one.
+        boolean later = !hello.asks() && hello.manifest().descendsFrom(history);
         if (!same && !later) {
             return new Accepted(common);
         }

@@ -1,8 +1,6 @@
 package io.synap.replication.shipping;
 
 import io.synap.replication.history.HistoryId;
-import io.synap.replication.history.SequenceVector;
-import io.synap.replication.snapshot.Manifest;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -41,9 +39,8 @@ public final class Inquiry {
                     case Message.Refusal(boolean lasting, String reason) -> throw new IOException(reason);
                     case Message.Welcome accepted -> {
                         greeting.check(accepted);
-                        Manifest own = source.manifest().manifest();
                         HistoryId its = accepted.manifest().history().id();
-                        return !own.history().id().equals(its) && own.continues(its, SequenceVector.ZERO);
+                        return source.manifest().manifest().descendsFrom(its);
                     }
                     default -> throw new IOException("it has sent an unexpected message");
                 }

@@ -60,6 +60,11 @@ public record Manifest(List<History> histories, List<SnapshotInfo> snapshots, lo
         return false;
     }
 
+    /** Whether the current history has branched off another one, directly or through others. */
+    public boolean descendsFrom(HistoryId id) {
+        return !history().id().equals(id) && continues(id, SequenceVector.ZERO);
+    }
+
     /**
      * The last position that a copy has in common with this directory: the copy's own position if its whole content is here
      * too, and an earlier one if both continued separately. Null if the two have no history in common.

@@ -123,10 +123,7 @@ final class ReplicationCommands {
             reply.bulk("slave");
             reply.bulk(address.host());
             reply.integer(address.port());
-            reply.bulk(
-                    state.role() == Role.LOADING && primary.stage() == PrimaryStatus.Stage.STREAMING
-                            ? "sync"
-                            : linkState(primary));
+            reply.bulk(linkState(primary, state.role()));
             reply.integer(state.operations());
             return;
         }
@@ -143,11 +140,11 @@ final class ReplicationCommands {
         }
     }
 
-    private static String linkState(PrimaryStatus primary) {
+    private static String linkState(PrimaryStatus primary, Role role) {
         return switch (primary.stage()) {
             case CONNECTING -> primary.problem().isEmpty() ? "connecting" : "connect";
             case COPYING -> "sync";
-            case STREAMING -> "connected";
+            case STREAMING -> role == Role.LOADING ? "sync" : "connected";
         };
     }
 
