@@ -25,6 +25,7 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -165,6 +166,12 @@ final class AgreedState extends BaseStateMachine {
     /** Says where this member is, and what it has, or does what another member asks for. */
     @Override
     public CompletableFuture<Message> queryStale(Message request, long indexMin) {
+        if (request.getContent().startsWith(GroupLink.PREFIX)) {
+            return office.answer(request.getContent()
+                            .substring(GroupLink.PREFIX.size())
+                            .asReadOnlyByteBuffer())
+                    .thenApply(answer -> Message.valueOf(UnsafeByteOperations.unsafeWrap(answer)));
+        }
         String text = request.getContent().toStringUtf8();
         if (text.startsWith(Group.HAND_OVER)) {
             long client = Long.parseLong(text.substring(Group.HAND_OVER.length()));

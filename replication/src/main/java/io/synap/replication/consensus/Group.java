@@ -196,6 +196,11 @@ public final class Group {
         return Boolean.parseBoolean(ask(name, question, REPLY_TIME_MAX));
     }
 
+    /** Opens a connection to a member, for a server of another group. {@link #find} comes first. */
+    public GroupLink link(String name) {
+        return new GroupLink(client(name, CHANGE_TIME_MAX), member(name).id());
+    }
+
     private String ask(String name, Message request, TimeDuration patience) throws IOException {
         return ask(name, patience, client -> {
             RaftClientReply reply =

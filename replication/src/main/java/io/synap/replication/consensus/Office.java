@@ -1,5 +1,6 @@
 package io.synap.replication.consensus;
 
+import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,9 @@ public interface Office {
      * @return whether this member has compared its data after the same entry, and has the leader's
      */
     boolean differs(String member, long term, long number);
+
+    /** Answers a server of another group, see {@link GroupLink}. */
+    CompletableFuture<byte[]> answer(ByteBuffer question);
 
     /** This member can take no further part before it starts again. */
     void failed(Throwable reason);

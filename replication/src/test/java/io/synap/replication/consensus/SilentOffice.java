@@ -1,5 +1,7 @@
 package io.synap.replication.consensus;
 
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +30,11 @@ class SilentOffice implements Office {
     @Override
     public boolean differs(String member, long term, long number) {
         return true;
+    }
+
+    @Override
+    public CompletableFuture<byte[]> answer(ByteBuffer question) {
+        return CompletableFuture.failedFuture(new IOException("this cluster has one group"));
     }
 
     @Override

@@ -19,6 +19,7 @@ import io.synap.server.node.Node;
 import io.synap.server.node.Role;
 import io.synap.server.replica.Stored;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -363,6 +364,11 @@ public final class Membership implements AutoCloseable {
         @Override
         public boolean differs(String member, long term, long number) {
             return comparison.report(member, term, number);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> answer(ByteBuffer question) {
+            return CompletableFuture.failedFuture(new IOException("this cluster has one group"));
         }
 
         @Override

@@ -1,0 +1,46 @@
+package io.synap.replication.consensus;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/**
+ * A connection to a member of another group, which stays open for many questions. {@link Office#answer} answers them. Confined to
+ * one thread.
+ */
+public final class GroupLink implements Closeable {
+
+    /** Begins each question. */
+    static final ByteString PREFIX = ByteString.copyFromUtf8("group ");
+
+    private final RaftClient client;
+    private final RaftPeerId member;
+
+    GroupLink(RaftClient client, RaftPeerId member) {
+        this.client = client;
+        this.member = member;
+    }
+
+    /** @throws IOException if there is no answer in time; the member can still receive the question later */
+    public ByteBuffer ask(byte[] question) throws IOException {
+        try {
+            Message message = Message.valueOf(PREFIX.concat(ByteString.copyFrom(question)));
+            return client.io()
+                    .sendStaleRead(message, 0, member)
+                    .getMessage()
+                    .getContent()
+                    .asReadOnlyByteBuffer();
+        } catch (RuntimeException away) { // the transport throws these
+            throw new IOException(Member.name(member) + " does not answer", away);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        client.close();
+    }
+}
