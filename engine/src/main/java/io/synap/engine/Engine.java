@@ -5,6 +5,7 @@ import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.Slots;
+import io.synap.protocol.state.Placement;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.StateMachine;
 import java.util.Arrays;
@@ -171,9 +172,13 @@ public final class Engine implements StateMachine, AutoCloseable {
         }
     }
 
-    /** The time of the last operation, in milliseconds since 1970. */
+    /** The time of the last operation, in milliseconds since 1970; shards that are away do not count. */
     public long time() {
-        return Arrays.stream(shards).mapToLong(each -> time(each.index())).max().orElse(0);
+        return Arrays.stream(shards)
+                .filter(each -> each.placement().state() != Placement.State.AWAY)
+                .mapToLong(each -> time(each.index()))
+                .max()
+                .orElse(0);
     }
 
     @Override
@@ -203,7 +208,7 @@ public final class Engine implements StateMachine, AutoCloseable {
         Shard target = shards[shard];
         target.lock();
         try {
-            target.restoreItems(address, length);
+            target.restoreItems(address, length, false);
         } finally {
             target.unlock();
         }

@@ -65,6 +65,7 @@ final class Image implements ShardImage, ImageUnits.Reader, KeyReader {
     private final long sequence;
     private final long time;
     private final long mark;
+    private final long replacements;
     private final int place;
     private final ImageItems slice;
 
@@ -98,6 +99,7 @@ final class Image implements ShardImage, ImageUnits.Reader, KeyReader {
         this.leftBytesMax = LEFT_LIMITS * savedBytesMax;
         this.sequence = shard.sequence();
         this.time = shard.time();
+        this.replacements = shard.replacements;
         this.mark = keys.images.newMark();
         this.place = keys.images.freePlace();
         this.slice = new ImageItems(SLICE_BYTES);
@@ -125,7 +127,7 @@ final class Image implements ShardImage, ImageUnits.Reader, KeyReader {
         @Nullable ImageItems earlier;
         shard.lock();
         try {
-            if (!overrun && holdsTooMuch()) {
+            if (!overrun && (holdsTooMuch() || shard.replacements != replacements)) {
                 overrun();
             }
             if (overrun) {

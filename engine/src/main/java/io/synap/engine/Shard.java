@@ -25,6 +25,7 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Numbering;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.state.Placement;
 import io.synap.protocol.state.Sample;
 import io.synap.protocol.state.ShardImage;
 import java.util.List;
@@ -64,6 +65,11 @@ public final class Shard {
     private final List<Family> families;
     final Outcome replayed = new Outcome();
     private final ShardRestore restore;
+    private final Moves moves;
+
+    /** Counts the changes that open images cannot follow. */
+    long replacements;
+
     private boolean tracksAccess;
     private @Nullable Readiness readiness;
     private long sequence;
@@ -84,7 +90,8 @@ public final class Shard {
         this.sessions = new SessionSpace(parts);
         this.records = new RecordSpace(parts);
         this.families = List.of(queues, streams, topics, sessions, records);
-        this.restore = new ShardRestore(index, keys, this::family);
+        this.moves = new Moves(this, pool, units);
+        this.restore = new ShardRestore(index, keys, this::family, moves);
     }
 
     /** From 0 to 63. */
@@ -110,6 +117,21 @@ public final class Shard {
     /** The data of the server itself. Confined to the lock, except its size. */
     public RecordSpace records() {
         return records;
+    }
+
+    /** Where the shard is served. From any thread. */
+    public Placement placement() {
+        return moves.placement();
+    }
+
+    /** Whether clients use the shard on this node. From any thread. */
+    public boolean isServed() {
+        return moves.placement().state() == Placement.State.SERVED;
+    }
+
+    /** The sequence of the last operation of a move; 0 if there was none. */
+    public long moveStep() {
+        return moves.step();
     }
 
     /** Takes the lock; spins at first, then parks. Not reentrant. */
@@ -157,7 +179,7 @@ public final class Shard {
 
     /** The logical bytes of all data. From any thread. */
     public long usedBytes() {
-        return keys.usedBytes.get() + familyBytes();
+        return keys.usedBytes.get() + familyBytes() + moves.usedBytes();
     }
 
     /** The logical bytes of the keys that the policy may evict. From any thread. */
@@ -206,6 +228,10 @@ public final class Shard {
     }
 
     private void apply(long operation, long operationTime, int limit, Outcome outcome, ValueSink sink) {
+        if (OperationType.isOfMoves(EncodedOperation.type(operation))) {
+            moves.execute(operation, operationTime, outcome);
+            return;
+        }
         long now = Math.max(operationTime, time);
         if (EncodedOperation.has(operation, OperationFlags.IN_SESSION)) {
             executeOnce(operation, now, limit, outcome, sink);
@@ -295,7 +321,7 @@ public final class Shard {
         return queues;
     }
 
-    private void ready(Family.Kind kind, byte[] name) {
+    void ready(Family.Kind kind, byte[] name) {
         Readiness listener = readiness;
         if (listener != null) {
             listener.ready(index, kind, name);
@@ -396,7 +422,7 @@ public final class Shard {
         for (Family family : families) {
             digest = KeyHash.mix(digest, family.digest(sample));
         }
-        return digest;
+        return moves.digest(digest, sample);
     }
 
     /** A part that is so small that nobody notices how long its digest takes. */
@@ -411,6 +437,7 @@ public final class Shard {
      */
     public boolean tidy() {
         boolean more = keys.tidy();
+        more |= moves.tidy();
         for (Family family : families) {
             more |= family.tidy();
         }
@@ -419,11 +446,24 @@ public final class Shard {
 
     /** Removes everything, including sequence and time, so that another state can be restored. */
     public void reset() {
+        moves.forget();
+        records.reset();
+        clear();
+        continueAt(0, 0);
+    }
+
+    /** Removes the data of clients. Open images fail. */
+    void clear() {
+        replacements++;
         keys.clear();
-        families.forEach(Family::reset);
+        families.stream().filter(each -> each != records).forEach(Family::reset);
         units.clear();
-        sequence = 0;
-        time = 0;
+        records.keep();
+    }
+
+    void continueAt(long nextSequence, long nextTime) {
+        sequence = nextSequence;
+        time = nextTime;
     }
 
     /** The physical bytes of all blocks. */
@@ -450,13 +490,13 @@ public final class Shard {
         return new Image(this, keys, units, savedBytesMax);
     }
 
-    void restoreItems(long address, long length) {
-        restore.items(address, length, time);
+    /** @param moved whether the image is from another group, whose own data is left out */
+    void restoreItems(long address, long length, boolean moved) {
+        restore.items(address, length, time, moved);
     }
 
     void restoreEnd(long restoredSequence, long restoredTime) {
         families.forEach(Family::restoreEnd);
-        sequence = restoredSequence;
-        time = restoredTime;
+        continueAt(restoredSequence, restoredTime);
     }
 }

@@ -22,16 +22,22 @@ final class ShardRestore {
     private final int index;
     private final KeySpace keys;
     private final Families families;
+    private final Moves moves;
     private final Content restored = new Content();
 
-    ShardRestore(int index, KeySpace keys, Families families) {
+    ShardRestore(int index, KeySpace keys, Families families, Moves moves) {
+        this.moves = moves;
         this.index = index;
         this.keys = keys;
         this.families = families;
     }
 
-    /** Adds complete items; the time is that of the shard. */
-    void items(long address, long length, long time) {
+    /**
+     * Adds complete items; the time is that of the shard.
+     *
+     * @param moved whether they are from another group, whose records and placement stay there
+     */
+    void items(long address, long length, long time, boolean moved) {
         long at = address;
         long end = address + length;
         while (at < end) {
@@ -42,10 +48,16 @@ final class ShardRestore {
             long bytes =
                     EncodedOperation.prefixLength(flags) + (long) EncodedOperation.keyLength(operation) + valueLength;
             check(valueLength >= 0 && bytes <= end - operation, "an item is truncated");
-            if (EncodedOperation.type(operation) == OperationType.SET) {
+            byte type = EncodedOperation.type(operation);
+            if (type == OperationType.SET) {
                 check((flags & ~OperationFlags.HAS_DEADLINE) == 0, "an item is not a plain SET");
                 key(Memory.getLong(at), operation, time);
-            } else {
+            } else if (OperationType.isOfMoves(type)) {
+                check(OperationType.isImageItem(type), "an item has the unknown type " + type);
+                if (!moved) {
+                    moves.restore(operation);
+                }
+            } else if (!moved || !OperationType.isOfRecords(type)) {
                 other(operation, (int) bytes);
             }
             at = operation + bytes;

@@ -36,6 +36,10 @@ public final class Slots {
         return slot >>> SLOTS_PER_SHARD_BITS;
     }
 
+    public static int firstSlot(int shard) {
+        return shard << SLOTS_PER_SHARD_BITS;
+    }
+
     public static int slotOf(long name, int length) {
         int open = indexOf(name, 0, length, (byte) '{');
         if (open >= 0) {

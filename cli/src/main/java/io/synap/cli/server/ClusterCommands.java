@@ -38,6 +38,7 @@ public final class ClusterCommands {
                         "Remove a member, whose server then stops. Its data stays in its folder; the others continue.",
                         NODE)
                 .calls("cluster.remove", done(result -> "the server is no member of the cluster any more"));
+        ShardCommands.addTo(cluster);
         return cluster;
     }
 

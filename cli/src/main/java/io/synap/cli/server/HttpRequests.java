@@ -22,6 +22,11 @@ final class HttpRequests {
     /** The response, whatever its status is. */
     static HttpResponse<String> send(Invocation run, String method, String path, Duration timeout)
             throws InterruptedException {
+        return send(run, method, path, "", timeout);
+    }
+
+    private static HttpResponse<String> send(Invocation run, String method, String path, String json, Duration timeout)
+            throws InterruptedException {
         ServerAddress address = ServerAddress.firstListening(run.servers());
         try (HttpClient client = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
@@ -30,6 +35,9 @@ final class HttpRequests {
                 .build()) {
             HttpRequest.Builder request =
                     HttpRequest.newBuilder(address.http(path)).timeout(timeout).method(method, BodyPublishers.noBody());
+            if (!json.isEmpty()) {
+                request.header("Content-Type", "application/json").method(method, BodyPublishers.ofString(json));
+            }
             return client.send(run.login().addTo(request).build(), BodyHandlers.ofString());
         } catch (HttpTimeoutException late) {
             throw SynapClientException.of(ClientFault.DEADLINE_PASSED);
@@ -44,7 +52,13 @@ final class HttpRequests {
      * @throws SynapClientException if the server returned an error
      */
     static Value json(Invocation run, String method, String path, Duration timeout) throws InterruptedException {
-        HttpResponse<String> response = send(run, method, path, timeout);
+        return json(run, method, path, "", timeout);
+    }
+
+    /** As {@link #json(Invocation, String, String, Duration)}, for a request with a body. */
+    static Value json(Invocation run, String method, String path, String body, Duration timeout)
+            throws InterruptedException {
+        HttpResponse<String> response = send(run, method, path, body, timeout);
         Value result = JsonReading.parse(response.body());
         if (response.statusCode() >= 400) {
             throw SynapClientException.ofServer(

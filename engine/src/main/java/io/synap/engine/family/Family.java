@@ -33,7 +33,9 @@ public interface Family {
         QUEUE,
         ROOM,
         /** A record was changed or removed. */
-        RECORD
+        RECORD,
+        /** The shard has another placement; there is no name. */
+        SHARD
     }
 
     /**

@@ -14,7 +14,7 @@ public final class ItemWriter {
     }
 
     /** The address for the next field. */
-    long position() {
+    public long position() {
         return at;
     }
 

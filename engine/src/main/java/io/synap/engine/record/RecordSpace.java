@@ -48,6 +48,11 @@ public final class RecordSpace implements Family {
         return all;
     }
 
+    /** Registers the records again after the units of the shard were cleared. */
+    public void keep() {
+        records.all().forEach(units::add);
+    }
+
     /** Executes an operation. The sink receives nothing. */
     @Override
     public void execute(long operation, long sequence, long now, Outcome outcome, ValueSink sink) {

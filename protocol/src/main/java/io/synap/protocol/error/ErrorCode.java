@@ -31,6 +31,11 @@ public enum ErrorCode {
     DB_OUT_OF_RANGE(Kind.INVALID, 400, "ERR", "DB index is out of range"),
     NOT_SUPPORTED(Kind.INVALID, 501, "ERR", "not supported"),
 
+    CROSS_SLOT(
+            Kind.INVALID,
+            400,
+            "CROSSSLOT",
+            "the names are in different groups of the cluster; give them the same part in braces, such as {user1}"),
     ACCOUNT_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such user, key or role"),
     ACCOUNT_EXISTS(Kind.REJECTED, 409, "ERR", "the user already exists"),
     LAST_ADMINISTRATOR(
@@ -107,6 +112,7 @@ public enum ErrorCode {
     SHUTTING_DOWN(Kind.UNAVAILABLE, 503, "ERR", "the server is shutting down"),
     READ_ONLY(Kind.UNAVAILABLE, 503, "READONLY", "You can't write against a read only replica."),
     MOVED(Kind.UNAVAILABLE, 503, "MOVED", "another member of the cluster has the key"),
+    SHARD_MOVING(Kind.UNAVAILABLE, 503, "TRYAGAIN", "the shard moves to another group of the cluster; retry later"),
     NO_LEADER(Kind.UNAVAILABLE, 503, "CLUSTERDOWN", "the cluster has no leader; retry later"),
     TOO_MANY_SESSIONS(Kind.UNAVAILABLE, 503, "BUSY", "the maximum number of sessions is reached; retry later"),
     TOO_MANY_CONNECTIONS(Kind.UNAVAILABLE, 503, "ERR", "max number of clients reached"),

@@ -1,7 +1,7 @@
 package io.synap.protocol.error;
 
 /** An error with its {@link ErrorCode}. It has no stack trace. */
-public final class SynapException extends RuntimeException {
+public class SynapException extends RuntimeException {
     private final ErrorCode code;
 
     public SynapException(ErrorCode code) {

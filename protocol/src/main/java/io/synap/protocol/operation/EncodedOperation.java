@@ -86,7 +86,11 @@ public final class EncodedOperation {
 
     /** The sequence of this operation if it follows the sequence {@code last}. */
     public static long sequenceAfter(long last, long operation) {
-        return type(operation) == OperationType.SKIP ? last + Numbering.SKIPPED : last + 1;
+        return switch (type(operation)) {
+            case OperationType.SKIP -> last + Numbering.SKIPPED;
+            case OperationType.MOVE_LOAD -> Math.max(last + 1, argument(operation));
+            default -> last + 1;
+        };
     }
 
     /** Writes everything before the key, without a session, and returns the address for the key. */

@@ -15,6 +15,7 @@ import io.synap.protocol.memory.Memory;
 import io.synap.protocol.operation.KvOperation.Condition;
 import io.synap.protocol.operation.KvOperation.ExpireRule;
 import io.synap.protocol.operation.KvOperation.Expiry;
+import io.synap.protocol.state.Placement;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -48,6 +49,9 @@ public final class OperationCodec {
             case SystemOperation.Advance advance ->
                 advance.expired().stream().mapToInt(key -> 2 + key.length()).sum();
             case SystemOperation.Skip ignored -> 0;
+            case SystemOperation.Place ignored -> 1 + Integer.BYTES + Long.BYTES;
+            case SystemOperation.Piece piece -> piece.bytes().length();
+            case SystemOperation.Load ignored -> 0;
         };
         return EncodedOperation.PREFIX_BYTES_MAX + body;
     }
@@ -94,6 +98,11 @@ public final class OperationCodec {
                         remove.expectedVersion());
             case SystemOperation.Advance advance -> encodeAdvance(advance, target);
             case SystemOperation.Skip ignored -> put(target, OperationType.SKIP, 0, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
+            case SystemOperation.Place place -> encode(place.placement(), target);
+            case SystemOperation.Piece piece ->
+                put(target, OperationType.MOVE_PIECE, 0, Bytes.EMPTY, piece.bytes(), 0, 0);
+            case SystemOperation.Load load ->
+                put(target, OperationType.MOVE_LOAD, HAS_ARGUMENT, Bytes.EMPTY, Bytes.EMPTY, 0, load.sequence());
         };
     }
 
@@ -149,6 +158,9 @@ public final class OperationCodec {
             case OperationType.FLUSH -> new KvOperation.Flush();
             case OperationType.ADVANCE -> new SystemOperation.Advance(argument, expired(operation));
             case OperationType.SKIP -> new SystemOperation.Skip();
+            case OperationType.MOVE_PLACE -> new SystemOperation.Place(placement(new BodyReader().of(operation)));
+            case OperationType.MOVE_PIECE -> new SystemOperation.Piece(value);
+            case OperationType.MOVE_LOAD -> new SystemOperation.Load(argument);
             case OperationType.RECORD_PUT -> new RecordOperation.Put(key, value, argument);
             case OperationType.RECORD_REMOVE -> new RecordOperation.Remove(key, argument);
             default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
@@ -169,6 +181,20 @@ public final class OperationCodec {
                 stamp.answeredBelow(),
                 stamp.part());
         return EncodedOperation.length(target);
+    }
+
+    private static int encode(Placement placement, long target) {
+        OperationWriter writer = new OperationWriter().begin(OperationType.MOVE_PLACE, Bytes.EMPTY);
+        var _ = writer.putByte(placement.state().code())
+                .putInt(placement.group())
+                .putLong(placement.moves())
+                .end();
+        return writer.copyTo(target);
+    }
+
+    /** Reads a placement from the body of an operation, or of an item. */
+    public static Placement placement(BodyReader body) {
+        return new Placement(Placement.State.ofCode(body.getByte()), body.getInt(), body.getLong());
     }
 
     private static OperationWriter encoded(TopicOperation operation) {

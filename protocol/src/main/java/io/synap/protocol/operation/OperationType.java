@@ -28,6 +28,15 @@ public final class OperationType {
     /** Take from a rate limiter: the cost as argument, the capacity as an i64 value, both in nanoseconds. */
     public static final byte TAKE = 11;
 
+    /** Set where the shard is served, see {@link SystemOperation.Place}. */
+    public static final byte MOVE_PLACE = 12;
+
+    /** Keep the value as the next piece of a shard that arrives. */
+    public static final byte MOVE_PIECE = 13;
+
+    /** Load the pieces. The argument is the lowest sequence that the shard has afterwards. */
+    public static final byte MOVE_LOAD = 14;
+
     /** The first of the operations on queues, see QueueOperation. */
     public static final byte QUEUE_FIRST = 16;
     /** Create a queue or change its settings. */
@@ -139,11 +148,22 @@ public final class OperationType {
 
     public static final byte RECORD_ITEM = 121;
 
+    /** Where a shard is served, if it has ever moved. */
+    public static final byte PLACEMENT_ITEM = 122;
+
+    /** A piece of a shard that arrives. */
+    public static final byte PIECE_ITEM = 123;
+
     private OperationType() {}
+
+    /** Whether it belongs to the move of a shard: an operation or an item of an image. */
+    public static boolean isOfMoves(byte type) {
+        return (type >= MOVE_PLACE && type <= MOVE_LOAD) || type == PLACEMENT_ITEM || type == PIECE_ITEM;
+    }
 
     /** Whether it is an operation, so it may be in the log. */
     public static boolean isOperation(byte type) {
-        return (type >= SET && type <= TAKE) || (type >= QUEUE_FIRST && type < IMAGE_FIRST);
+        return (type >= SET && type <= MOVE_LOAD) || (type >= QUEUE_FIRST && type < IMAGE_FIRST);
     }
 
     /** Whether it is an operation on keys. */

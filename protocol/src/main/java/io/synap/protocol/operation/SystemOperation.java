@@ -1,5 +1,6 @@
 package io.synap.protocol.operation;
 
+import io.synap.protocol.state.Placement;
 import java.util.List;
 
 /** An operation on the shard itself, not on a key, queue, room or topic. */
@@ -21,4 +22,17 @@ public sealed interface SystemOperation extends Operation {
      * that may have lost operations starts with it, so that no number is used twice. See {@link Numbering}.
      */
     record Skip() implements SystemOperation {}
+
+    /** Sets where the shard is served. A shard that is away or arrives loses all data of clients. */
+    record Place(Placement placement) implements SystemOperation {}
+
+    /** Keeps the next bytes of a shard that arrives, at least one; see {@link MoveFrames}. */
+    record Piece(Bytes bytes) implements SystemOperation {}
+
+    /**
+     * Loads the pieces, and removes them.
+     *
+     * @param sequence what the copy has reached in the other group; the shard's own is at least this afterwards
+     */
+    record Load(long sequence) implements SystemOperation {}
 }

@@ -2,6 +2,7 @@ package io.synap.replication.consensus;
 
 import java.io.File;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -197,8 +198,14 @@ public final class Group {
     }
 
     /** Opens a connection to a member, for a server of another group. {@link #find} comes first. */
-    public GroupLink link(String name) {
-        return new GroupLink(client(name, CHANGE_TIME_MAX), member(name).id());
+    public GroupLink link(String name, Duration patience) {
+        TimeDuration millis = TimeDuration.valueOf(patience.toMillis(), TimeUnit.MILLISECONDS);
+        return new GroupLink(client(name, millis), member(name).id());
+    }
+
+    /** Another group, which is asked with the certificates of this one. */
+    public Group other(List<Member> members) {
+        return new Group(members, tls);
     }
 
     private String ask(String name, Message request, TimeDuration patience) throws IOException {

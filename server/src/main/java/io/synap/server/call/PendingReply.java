@@ -73,6 +73,18 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
         counter = null;
     }
 
+    /** Whether the command is known to change something. */
+    final boolean writes() {
+        CommandSpec known = command;
+        return known != null && known.writes();
+    }
+
+    /** Whether the command is known to wait for messages or events. */
+    public final boolean waits() {
+        CommandSpec known = command;
+        return known != null && known.waits();
+    }
+
     /** The start of the request, as {@link System#nanoTime}. */
     public final long startNanos() {
         return startNanos;
@@ -182,6 +194,15 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
 
     /** The reply starts or stops to wait for space in the log. */
     protected void awaitsRoom(boolean waits) {}
+
+    /**
+     * Lets the group that serves a shard answer instead. Nothing was changed, and what was written is discarded.
+     *
+     * @return false if the transport cannot, so that the reply becomes an error
+     */
+    protected boolean passOn(int shard) {
+        return false;
+    }
 
     /** Turns the reply into an error. */
     protected abstract void fail(ErrorCode code, String detail);

@@ -10,6 +10,7 @@ import io.synap.server.node.Access;
 import io.synap.server.node.Node;
 import io.synap.server.node.ReplicaGate;
 import io.synap.server.node.SessionRequest;
+import io.synap.server.node.ShardAwayException;
 import io.synap.server.node.SyncGate;
 import io.synap.server.socket.TimeSlices;
 import io.synap.server.tracing.RequestSpan;
@@ -78,10 +79,15 @@ public final class ReplyRunner {
     public void run(PendingReply reply) {
         reply.reset();
         tick();
+        access.beginCommand();
         try (var _ = LogContext.of(reply)) {
             reply.handle();
         } catch (LogFull full) {
             if (waits(reply, this::runAgain)) {
+                return;
+            }
+        } catch (ShardAwayException away) {
+            if (passOn(reply, away)) {
                 return;
             }
         } catch (RuntimeException wrong) {
@@ -92,6 +98,20 @@ public final class ReplyRunner {
         if (!reply.isDeferred()) {
             complete(reply);
         }
+    }
+
+    /** Lets another group answer; false if that is impossible. The reply is an error then. */
+    private boolean passOn(PendingReply reply, ShardAwayException away) {
+        if (access.usedOthers(away.shard())) {
+            fail(reply, new SynapException(ErrorCode.CROSS_SLOT));
+            return false;
+        }
+        endSlice();
+        if (reply.passOn(away.shard())) {
+            return true;
+        }
+        fail(reply, away);
+        return false;
     }
 
     private void runAgain(PendingReply reply) {
@@ -116,6 +136,7 @@ public final class ReplyRunner {
             return;
         }
         tick();
+        access.beginCommand();
         access.within(reply.session);
         try (var _ = LogContext.of(reply)) {
             boolean done = slice.write(reply.out());
@@ -129,6 +150,13 @@ public final class ReplyRunner {
         } catch (LogFull full) {
             noteSlice(reply);
             if (waits(reply, waited -> runSlice(waited, slice))) {
+                return;
+            }
+        } catch (ShardAwayException away) {
+            if (reply.writes()) {
+                // The earlier slices may have changed something.
+                fail(reply, new SynapException(ErrorCode.SHARD_MOVING));
+            } else if (passOn(reply, away)) {
                 return;
             }
         } catch (RuntimeException wrong) {
@@ -160,6 +188,7 @@ public final class ReplyRunner {
     /** Makes one attempt; true if the reply is complete. */
     private boolean tryPoll(PendingReply reply, Poll poll, boolean last) {
         tick();
+        access.beginCommand();
         try (var _ = LogContext.of(reply)) {
             boolean written = poll.write(reply.out(), last);
             noteSlice(reply);
@@ -169,6 +198,10 @@ public final class ReplyRunner {
         } catch (LogFull full) {
             noteSlice(reply);
             if (waits(reply, waited -> resumePoll(waited, poll))) {
+                return true;
+            }
+        } catch (ShardAwayException away) {
+            if (passOn(reply, away)) {
                 return true;
             }
         } catch (RuntimeException wrong) {
@@ -274,7 +307,9 @@ public final class ReplyRunner {
     /** Turns a reply into the error that was thrown. Unexpected exceptions are logged. */
     public static void fail(PendingReply reply, Throwable wrong) {
         Throwable reason = wrong.getCause() instanceof SynapException cause ? cause : wrong;
-        if (reason instanceof SynapException known) {
+        if (reason instanceof ShardAwayException away && away.code() == ErrorCode.MOVED) {
+            reply.fail(ErrorCode.MOVED, "another group of the cluster serves shard " + away.shard());
+        } else if (reason instanceof SynapException known) {
             if (known.code() == ErrorCode.NO_PERMISSION) {
                 reply.identity().refused(reply.commandName(), reply.who().host(), known);
             }

@@ -5,6 +5,9 @@ import io.synap.protocol.error.SynapException;
 import io.synap.replication.consensus.ClusterStatus;
 import io.synap.replication.consensus.Group;
 import io.synap.replication.consensus.Setup;
+import io.synap.server.node.Node;
+import io.synap.server.shards.GroupAdmin;
+import io.synap.server.shards.GroupClients;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -27,9 +30,11 @@ public final class ClusterAdmin {
 
     private final Group group;
     private final String self;
+    private final GroupAdmin groups;
 
     /** @param self the name of this member */
-    public ClusterAdmin(Group group, String self) {
+    public ClusterAdmin(Group group, String self, Node node) {
+        this.groups = new GroupAdmin(new GroupClients(node, group));
         this.group = group;
         this.self = self;
     }
@@ -125,6 +130,26 @@ public final class ClusterAdmin {
             group.change(status.without(member), status);
             return true;
         });
+    }
+
+    /** See {@link GroupAdmin#list}. */
+    public CompletionStage<List<GroupAdmin.Shown>> groups() {
+        return aside(groups::list);
+    }
+
+    /** See {@link GroupAdmin#add}. */
+    public CompletionStage<Integer> addGroup(String members) {
+        return aside(() -> groups.add(members));
+    }
+
+    /** See {@link GroupAdmin#remove}. */
+    public CompletionStage<Boolean> removeGroup(int number) {
+        return aside(() -> groups.remove(number));
+    }
+
+    /** See {@link GroupAdmin#move}. */
+    public CompletionStage<Boolean> move(int shard, int to) {
+        return aside(() -> groups.move(shard, to));
     }
 
     private static void ensureMember(ClusterStatus status, String name) {

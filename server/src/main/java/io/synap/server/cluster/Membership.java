@@ -18,6 +18,7 @@ import io.synap.server.node.Leadership;
 import io.synap.server.node.Node;
 import io.synap.server.node.Role;
 import io.synap.server.replica.Stored;
+import io.synap.server.shards.GroupOffice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -78,6 +79,7 @@ public final class Membership implements AutoCloseable {
 
     private final Comparison comparison;
     private final OtherMembers others;
+    private final GroupOffice groups;
     private final LongAdder leaderChanges = new LongAdder();
     /** Whether this server has operations that may not be agreed on. Confined to the thread of the changes. */
     private boolean leads;
@@ -95,6 +97,7 @@ public final class Membership implements AutoCloseable {
         this.comparison =
                 new Comparison(parts.group(), node, log, leadership, member -> change(() -> copy(member, true)));
         this.others = new OtherMembers(parts.group(), node, parts.setup());
+        this.groups = new GroupOffice(node, parts.group(), source().log());
     }
 
     /** Joins the others. */
@@ -103,6 +106,7 @@ public final class Membership implements AutoCloseable {
         // Before the cluster's own list of members replaces that of the configuration.
         leadership.add(new Leadership.Server(
                 self, parts.group().member(self).host(), parts.clientPorts().get(), leadership.pass()));
+        groups.start();
         log.onDeposed(reason -> change(() -> resign(reason)));
         consensus = Consensus.start(
                 parts.group(),
@@ -131,6 +135,11 @@ public final class Membership implements AutoCloseable {
             LOG.debug("this server does not belong to the cluster yet", notFounded);
             return null;
         }
+    }
+
+    /** What this member does for the other groups of the cluster. */
+    public GroupOffice groups() {
+        return groups;
     }
 
     /** The name of this member. */
@@ -175,6 +184,7 @@ public final class Membership implements AutoCloseable {
         closing.countDown();
         comparison.close();
         others.close();
+        groups.close();
         Consensus open = consensus;
         if (open != null) {
             open.close();
@@ -368,7 +378,7 @@ public final class Membership implements AutoCloseable {
 
         @Override
         public CompletableFuture<byte[]> answer(ByteBuffer question) {
-            return CompletableFuture.failedFuture(new IOException("this cluster has one group"));
+            return groups.answer(question);
         }
 
         @Override

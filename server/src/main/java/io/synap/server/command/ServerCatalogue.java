@@ -128,6 +128,21 @@ final class ServerCatalogue {
                 named(Permission.ADMIN, "cluster.remove", "Removes a member from the cluster.")
                         .takes("node:string")
                         .answers("changed:boolean"),
+                named(Permission.READ, "cluster.groups", "Returns the groups of the cluster, with their shards.")
+                        .answers("groups:array")
+                        .onAll(),
+                named(
+                                Permission.ADMIN,
+                                "cluster.add_group",
+                                "Makes a cluster without data a further group of this one.")
+                        .takes("nodes:string")
+                        .answers("group:integer"),
+                named(Permission.ADMIN, "cluster.remove_group", "Removes a group without shards from the cluster.")
+                        .takes("group:integer")
+                        .answers("changed:boolean"),
+                named(Permission.ADMIN, "cluster.move", "Moves a shard to another group.")
+                        .takes("shard:integer group:integer")
+                        .answers("changed:boolean"),
                 named(Permission.ADMIN, "client.list", "Lists the connections of all transports.")
                         .answers("clients:array count:integer"),
                 named(Permission.ADMIN, "client.kill", "Closes a connection.")

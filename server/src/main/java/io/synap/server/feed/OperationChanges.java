@@ -62,8 +62,9 @@ final class OperationChanges {
         if (expiring) {
             body.of(operation);
         }
-        // A flush of all shards is one change. Skipped numbers are none, and records are not for clients.
+        // A flush of all shards is one change. Skipped numbers and moves are none, and records are not for clients.
         over = type == OperationType.SKIP
+                || OperationType.isOfMoves(type)
                 || OperationType.isOfRecords(type)
                 || (type == OperationType.FLUSH && follower.part() + 1 < follower.parts());
     }
@@ -198,7 +199,8 @@ final class OperationChanges {
 
     /** The present value of the key, if this operation made it. */
     private Detail present() {
-        long entry = access.peekEntry(name, nameLength);
+        // The shard can be in another group by now.
+        long entry = access.openAt(at.shard()).peek(name, nameLength, access.now());
         try {
             if (entry == 0 || Entry.version(entry) != at.sequence()) {
                 return new Detail.Superseded();

@@ -391,6 +391,11 @@ final class Dispatcher {
         commands.gate().await(position, () -> replies.send(exchange));
     }
 
+    /** See {@link LeaderRequests#passOn(Exchange, int)}. */
+    boolean passOn(Exchange exchange, int shard) {
+        return leader.passOn(exchange, shard);
+    }
+
     Upgrade upgrade(Exchange exchange) {
         return new Upgrade(connections, exchange);
     }

@@ -406,6 +406,11 @@ public final class Exchange extends PendingReply {
     }
 
     @Override
+    protected boolean passOn(int shard) {
+        return dispatcher.passOn(this, shard);
+    }
+
+    @Override
     protected void abandon() {
         dispatcher.abandon(this);
     }

@@ -48,6 +48,9 @@ public final class HeaderNames {
     /** Whether a request was passed on by two members, so that it must not be passed on again. */
     static final CharSequence PASSED_ON_TWICE = HttpHeaders.createOptimized("x-synap-member-again");
 
+    /** How often a request was passed on from one group to another one. */
+    static final CharSequence GROUPS_PASSED = HttpHeaders.createOptimized("x-synap-groups-passed");
+
     static final CharSequence ORIGIN = HttpHeaders.ORIGIN;
     static final CharSequence FETCH_SITE = HttpHeaders.createOptimized("sec-fetch-site");
     static final CharSequence FETCH_DESTINATION = HttpHeaders.createOptimized("sec-fetch-dest");

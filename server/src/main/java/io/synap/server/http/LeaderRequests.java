@@ -14,6 +14,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientRequest;
@@ -32,6 +33,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +46,9 @@ final class LeaderRequests {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderRequests.class);
     /** Below the time after which the leader closes an idle connection. */
     private static final int IDLE_SECONDS_MAX = 5;
+    /** Each group knows where it has sent a shard, so a request follows these moves. */
+    private static final int GROUPS_PASSED_MAX = 4;
+
     /** They are about one connection (RFC 9110, section 7.6.1), or are written again. */
     private static final Set<String> NOT_PASSED_ON = Set.of(
             "connection",
@@ -95,15 +100,11 @@ final class LeaderRequests {
     /** @param here executes the request on this node, if it leads by now */
     void passOn(Exchange exchange, Consumer<Exchange> here) {
         exchange.request().pause();
-        exchange.connection.passedOn();
-        if (Objects.requireNonNull(exchange.entry).command().waits()) {
-            // A message must not go to a client that may be gone.
-            exchange.connection.awaitsOthers();
-        }
+        leave(exchange);
         route.find(new LeaderRoute.Request() {
             @Override
             public void executeHere() {
-                if (!isGone()) {
+                if (!isGone(exchange)) {
                     exchange.request().resume();
                     here.accept(exchange);
                 }
@@ -111,14 +112,14 @@ final class LeaderRequests {
 
             @Override
             public void giveUp() {
-                if (!isGone()) {
+                if (!isGone(exchange)) {
                     refuse(exchange, ErrorCode.NO_LEADER);
                 }
             }
 
             @Override
             public void passOn(Server leader, Runnable again) {
-                if (isGone()) {
+                if (isGone(exchange)) {
                     return;
                 }
                 if (leader.ports().http() == 0 || wasPassedOnTwice(exchange)) {
@@ -133,20 +134,80 @@ final class LeaderRequests {
                 } else {
                     LeaderRoute.open(
                             client().request(options(exchange, leader)),
-                            request -> send(exchange, request, leader),
+                            request -> send(exchange, request, leader, () -> pipe(exchange.request(), request)),
                             HttpClientRequest::reset,
                             again);
                 }
             }
+        });
+    }
 
-            private boolean isGone() {
-                boolean gone = exchange.request().response().closed();
-                if (gone) {
-                    replies.abandon(exchange);
+    /**
+     * Passes on a request whose body was read to the group that serves a shard.
+     *
+     * @return false if it has gone from group to group too often, or if its answer has begun
+     */
+    boolean passOn(Exchange exchange, int shard) {
+        String passed = Objects.requireNonNullElse(exchange.header(HeaderNames.GROUPS_PASSED), "");
+        if (passed.length() >= GROUPS_PASSED_MAX
+                || exchange.opensSocket
+                || exchange.request().response().headWritten()) {
+            return false;
+        }
+        leave(exchange);
+        route.find(shard, new LeaderRoute.Request() {
+            @Override
+            public void executeHere() {
+                fail(ErrorCode.SHARD_MOVING);
+            }
+
+            @Override
+            public void giveUp() {
+                fail(ErrorCode.NO_LEADER);
+            }
+
+            private void fail(ErrorCode code) {
+                if (!isGone(exchange)) {
+                    refuse(exchange, code);
                 }
-                return gone;
+            }
+
+            @Override
+            public void passOn(Server leader, Runnable again) {
+                if (isGone(exchange)) {
+                    return;
+                }
+                RequestOptions options = options(exchange, leader).putHeader(HeaderNames.GROUPS_PASSED, passed + "+");
+                options.getHeaders().remove(HeaderNames.PASSED_ON_TWICE).remove(HeaderNames.CONTENT_LENGTH);
+                Buffer body = Buffer.buffer(exchange.body());
+                LeaderRoute.open(
+                        client().request(options),
+                        request -> send(
+                                exchange,
+                                request,
+                                leader,
+                                () -> body.length() == 0 ? request.send() : request.send(body)),
+                        HttpClientRequest::reset,
+                        again);
             }
         });
+        return true;
+    }
+
+    private static void leave(Exchange exchange) {
+        exchange.connection.passedOn();
+        if (exchange.waits()) {
+            // A message must not go to a client that may be gone.
+            exchange.connection.awaitsOthers();
+        }
+    }
+
+    private boolean isGone(Exchange exchange) {
+        boolean gone = exchange.request().response().closed();
+        if (gone) {
+            replies.abandon(exchange);
+        }
+        return gone;
     }
 
     /** Members can take each other for the leader for a moment. */
@@ -220,7 +281,8 @@ final class LeaderRequests {
         }
     }
 
-    private void send(Exchange exchange, HttpClientRequest request, Server leader) {
+    private void send(
+            Exchange exchange, HttpClientRequest request, Server leader, Supplier<Future<HttpClientResponse>> sending) {
         HttpServerRequest from = exchange.request();
         HttpServerResponse to = from.response();
         if (to.closed()) {
@@ -239,17 +301,8 @@ final class LeaderRequests {
                 replies.abandon(exchange);
             }
         });
-        if ("100-continue".equalsIgnoreCase(from.getHeader(HeaderNames.EXPECT))) {
-            to.writeContinue();
-        }
-        Future<HttpClientResponse> answer;
-        if (hasBody(from)) {
-            answer = request.send(from);
-        } else {
-            from.resume();
-            answer = request.send();
-        }
-        answer.compose(response -> answer(exchange, response))
+        sending.get()
+                .compose(response -> answer(exchange, response))
                 .onComplete(
                         done -> {
                             route.remove(end);
@@ -273,6 +326,18 @@ final class LeaderRequests {
                                 refuse(exchange, ErrorCode.LEADER_LOST);
                             }
                         });
+    }
+
+    /** Sends the body while it arrives. */
+    private static Future<HttpClientResponse> pipe(HttpServerRequest from, HttpClientRequest to) {
+        if ("100-continue".equalsIgnoreCase(from.getHeader(HeaderNames.EXPECT))) {
+            from.response().writeContinue();
+        }
+        if (hasBody(from)) {
+            return to.send(from);
+        }
+        from.resume();
+        return to.send();
     }
 
     /** Completes when the client has the answer. */

@@ -46,6 +46,10 @@ final class SystemRoutes {
         all.add(Route.get(PREFIX + "/cluster").command("cluster.status"));
         all.add(Route.post(PREFIX + "/cluster/drain").command("cluster.drain"));
         all.add(Route.post(PREFIX + "/cluster/remove").command("cluster.remove"));
+        all.add(Route.get(PREFIX + "/cluster/groups").command("cluster.groups"));
+        all.add(Route.post(PREFIX + "/cluster/add-group").command("cluster.add_group"));
+        all.add(Route.post(PREFIX + "/cluster/remove-group").command("cluster.remove_group"));
+        all.add(Route.post(PREFIX + "/cluster/move").command("cluster.move"));
         return all;
     }
 

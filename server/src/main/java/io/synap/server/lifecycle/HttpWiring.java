@@ -89,7 +89,7 @@ final class HttpWiring implements Admin {
             @Nullable Group group) {
         this.replication = replication;
         this.cluster =
-                group == null ? null : new ClusterAdmin(group, config.cluster().node());
+                group == null ? null : new ClusterAdmin(group, config.cluster().node(), storage.node());
         this.changes = changes;
         this.config = config;
         this.storage = storage;

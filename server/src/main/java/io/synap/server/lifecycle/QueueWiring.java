@@ -49,7 +49,7 @@ final class QueueWiring implements QueueGauges {
 
     private List<QueueReport> page(int shard, byte @Nullable [] after) {
         List<QueueReport> page = new ArrayList<>(STEP);
-        access.lock(1L << shard);
+        access.lockAny(1L << shard);
         try {
             for (Queue queue : access.shard(shard).queues().after(after)) {
                 if (page.size() == STEP) {

@@ -9,6 +9,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationType;
 import io.synap.replication.log.Journal;
 import io.synap.replication.log.RecordBuilder;
 import io.synap.server.limit.Limit;
@@ -133,15 +134,29 @@ public final class Access extends ShardReader {
     public Outcome write(long operation, ValueSink sink) {
         node.ensureServing();
         space.ensure();
+        int index = Node.shardIndex(operation);
+        if (!node.shard(index).isServed() && !isOfGroup(operation)) {
+            // Before the memory of this group can be a reason to refuse it.
+            ensureServed(1L << index);
+        }
         long stamped = session.stamped(operation);
         session.admit(admission, operation, stamped, this);
-        return writeTo(Node.shardIndex(operation), stamped, sink);
+        return writeTo(index, stamped, sink);
+    }
+
+    /** Each group has its own records, wherever their shards are served. */
+    private static boolean isOfGroup(long operation) {
+        return OperationType.isOfRecords(EncodedOperation.type(operation));
     }
 
     /** As {@link #write}, for operations without a key and those that have no memory limit. */
     Outcome writeTo(int index, long operation, ValueSink sink) {
         Shard shard = node.shard(index);
-        shard.lock();
+        if (isOfGroup(operation)) {
+            shard.lock();
+        } else {
+            var _ = lockServed(index);
+        }
         try {
             node.ensureServing();
             notices.apply(shard, operation, now, outcome, sink);
@@ -165,7 +180,7 @@ public final class Access extends ShardReader {
         Shard shard = node.shard(index);
         shard.lock();
         try {
-            if (!node.isServing()) {
+            if (!node.isServing() || !shard.isServed()) {
                 outcome.clear();
                 return outcome;
             }
@@ -203,6 +218,7 @@ public final class Access extends ShardReader {
     public boolean writeAll(OperationBatch operations, boolean onlyIfAllAbsent) {
         node.ensureServing();
         space.ensure();
+        ensureServed(operations.shards());
         OperationBatch batch = session.stamped(operations);
         session.admit(admission, operations, batch, onlyIfAllAbsent, this);
         long shards = batch.shards();
@@ -248,8 +264,24 @@ public final class Access extends ShardReader {
         admission.admitRemoval();
     }
 
-    /** Locks every shard of a set, in order; bit i is shard i. {@link #unlock} must follow. */
+    /**
+     * Locks every shard of a set, in order; bit i is shard i. {@link #unlock} must follow.
+     *
+     * @throws SynapException as {@link #ensureServed}; then no shard is locked
+     */
     public void lock(long shards) {
+        ensureServed(shards);
+        lockAny(shards);
+        try {
+            ensureServed(shards);
+        } catch (SynapException moved) {
+            unlock(shards);
+            throw moved;
+        }
+    }
+
+    /** As {@link #lock}, wherever the shards are served. */
+    public void lockAny(long shards) {
         for (long rest = shards; rest != 0; rest &= rest - 1) {
             node.shard(Long.numberOfTrailingZeros(rest)).lock();
         }
@@ -272,6 +304,7 @@ public final class Access extends ShardReader {
 
     private void applyAll(OperationBatch batch) {
         node.ensureServing();
+        ensureServed(batch.shards());
         record.begin(now);
         notices.begin(batch.type());
         int applied = 0;
@@ -287,11 +320,23 @@ public final class Access extends ShardReader {
         }
     }
 
+    /** Applies and logs an operation of a move. The shard is locked by this access. */
+    public void move(int index, long operation) {
+        node.ensureServing();
+        Shard shard = node.shard(index);
+        try {
+            shard.apply(operation, now, outcome, ValueSink.NONE);
+            append(shard, operation);
+        } catch (Throwable fault) {
+            throw node.fault(fault);
+        }
+    }
+
     /** Removes all keys as one operation; returns how many there were. */
     public long flushAll(long flushOperation) {
         ensureServing();
         session.ensureNone();
-        lock(-1L);
+        lockAny(-1L);
         try {
             return applyToAll(flushOperation);
         } finally {
@@ -305,7 +350,7 @@ public final class Access extends ShardReader {
      * @param operation is then executed on every shard, as one; 0 for none
      */
     void changeAll(Runnable change, long operation) {
-        lock(-1L);
+        lockAny(-1L);
         try {
             change.run();
             if (operation != 0) {
@@ -317,15 +362,17 @@ public final class Access extends ShardReader {
         endBatch();
     }
 
-    /** Applies an operation without a key to every shard, all of which are locked; returns the sum of the outcomes. */
+    /** Applies an operation without a key to every shard that is served here. All are locked; returns the sum of the outcomes. */
     private long applyToAll(long operation) {
         node.ensureServing();
         record.begin(now);
         int applied = 0;
         long sum = 0;
         for (int index = 0; index < Slots.SHARDS; index++) {
-            applied += applyLocked(index, operation);
-            sum += outcome.applied() ? outcome.number() : 0;
+            if (node.shard(index).isServed()) {
+                applied += applyLocked(index, operation);
+                sum += outcome.applied() ? outcome.number() : 0;
+            }
         }
         appendRecord(applied, -1L);
         return sum;

@@ -100,9 +100,14 @@ final class Eviction {
         } finally {
             shard.unlock();
         }
-        if (operation != 0 && access.writeTo(index, operation, Access.noSink()).applied()) {
-            evicted.increment();
-            return true;
+        try {
+            if (operation != 0
+                    && access.writeTo(index, operation, Access.noSink()).applied()) {
+                evicted.increment();
+                return true;
+            }
+        } catch (ShardAwayException justLeft) {
+            return false;
         }
         // A delete does not find expired keys; they are removed by an advance.
         return access.advance(index, DUE_AT_ONCE).applied();
@@ -113,7 +118,8 @@ final class Eviction {
         for (int i = 0; i < Slots.SHARDS; i++) {
             int index = (from + i) % Slots.SHARDS;
             Shard shard = node.shard(index);
-            if ((policy == EvictionPolicy.VOLATILE_TTL ? shard.expiringKeyCount() : shard.keyCount()) > 0) {
+            if (shard.isServed()
+                    && (policy == EvictionPolicy.VOLATILE_TTL ? shard.expiringKeyCount() : shard.keyCount()) > 0) {
                 return index;
             }
         }

@@ -90,6 +90,9 @@ public final class Expiry implements AutoCloseable {
 
     private boolean isDue(int index, long now) {
         Shard shard = node.shard(index);
+        if (!shard.isServed()) {
+            return false;
+        }
         shard.lock();
         try {
             long next = shard.nextDeadline();

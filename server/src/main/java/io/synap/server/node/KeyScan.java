@@ -18,13 +18,15 @@ final class KeyScan {
     long scan(long cursor, int countHint, long now, EntryVisitor visitor) {
         int index = (int) (cursor & Slots.SHARDS - 1);
         Shard shard = node.shard(index);
-        shard.lock();
-        long inner;
-        try {
-            inner = shard.scan(cursor >>> 6, countHint, now, visitor);
-            progress.observe(index);
-        } finally {
-            shard.unlock();
+        long inner = 0;
+        if (shard.isServed()) {
+            shard.lock();
+            try {
+                inner = shard.scan(cursor >>> 6, countHint, now, visitor);
+                progress.observe(index);
+            } finally {
+                shard.unlock();
+            }
         }
         if (inner != 0) {
             return inner << 6 | index;
@@ -38,6 +40,9 @@ final class KeyScan {
         for (int i = 0; i < Slots.SHARDS; i++) {
             int index = first + i & Slots.SHARDS - 1;
             Shard shard = node.shard(index);
+            if (!shard.isServed()) {
+                continue;
+            }
             shard.lock();
             try {
                 long entry = shard.randomEntry(random, now);

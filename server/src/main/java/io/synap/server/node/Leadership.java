@@ -21,8 +21,20 @@ public final class Leadership {
      *
      * @param host where the other members reach it
      * @param pass proves to it that a request comes from a member
+     * @param group the number of its group, or {@link Groups#OWN}
      */
-    public record Server(String name, String host, ClientPorts ports, String pass) {}
+    public record Server(String name, String host, ClientPorts ports, String pass, int group) {
+
+        /** A member of this node's group. */
+        public Server(String name, String host, ClientPorts ports, String pass) {
+            this(name, host, ports, pass, Groups.OWN);
+        }
+
+        /** As the nodes of other groups know it. */
+        public Server in(int number) {
+            return new Server(name, host, ports, pass, number);
+        }
+    }
 
     /** How long a request waits for a leader. An election takes two to three seconds. */
     public static final long WAIT_MILLIS_MAX = 10_000;

@@ -14,6 +14,7 @@ import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
 import io.synap.protocol.operation.TopicCodec;
 import io.synap.protocol.operation.TopicOperation;
+import io.synap.protocol.state.Placement;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.Journal;
 import io.synap.replication.log.LogRoom;
@@ -43,6 +44,7 @@ public final class Node {
     private static final int STRIDE = 8;
 
     private final Engine engine;
+    private final Groups groups;
     private final @Nullable Journal log;
     private final boolean repliesAwaitSync;
     private final MemoryBudget budget;
@@ -83,6 +85,7 @@ public final class Node {
             NodeTime time,
             RandomGenerator random) {
         this.engine = engine;
+        this.groups = new Groups(engine);
         this.log = log;
         this.repliesAwaitSync = repliesAwaitSync;
         this.budget = budget;
@@ -193,6 +196,11 @@ public final class Node {
         return leadership;
     }
 
+    /** Which groups of the cluster serve which shards. */
+    public Groups groups() {
+        return groups;
+    }
+
     /** Whether the leader of the cluster can know what this node does not know yet. */
     public boolean isBehindLeader() {
         return leadership != null && role.get() != Role.PRIMARY;
@@ -220,6 +228,12 @@ public final class Node {
     private void ready(int shard, Family.Kind kind, byte[] name) {
         if (kind == Family.Kind.RECORD) {
             records.changed(name);
+        } else if (kind == Family.Kind.SHARD) {
+            groups.placed(shard);
+            if (shards[shard].placement().state() == Placement.State.AWAY) {
+                // Their next attempt tells them where it is.
+                waiters.wakeAll(shard);
+            }
         } else {
             waiters.ready(shard, kind, name);
         }
@@ -270,7 +284,7 @@ public final class Node {
         return Memory.same(name, length, reservedRoom);
     }
 
-    boolean isReservedRoom(Bytes name) {
+    public boolean isReservedRoom(Bytes name) {
         return Arrays.equals(name.toArray(), reservedRoom);
     }
 

@@ -4,6 +4,7 @@ import io.synap.engine.Lookahead;
 import io.synap.engine.Shard;
 import io.synap.engine.kv.EntryVisitor;
 import io.synap.protocol.Slots;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.notify.NotificationRecorder;
 import io.synap.server.time.NodeTime;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,9 @@ public abstract sealed class ShardReader permits Access {
     private final BatchTime time;
     private final KeyScan keys;
     private @Nullable Shard open;
+
+    /** The shards that the present command has used by a name; bit i is shard i. */
+    private long used;
 
     ShardReader(Node node) {
         this.node = node;
@@ -57,17 +61,73 @@ public abstract sealed class ShardReader permits Access {
         return new Lookahead(node.engine());
     }
 
-    /** Locks the shard of a name and returns it. {@link #close} must follow. */
+    /**
+     * Locks the shard of a name and returns it. {@link #close} must follow.
+     *
+     * @throws ShardAwayException if this node does not serve it; then no shard is locked
+     */
     public Shard open(long name, int length) {
-        return openAt(Slots.shardOf(name, length));
+        return opened(lockServed(Slots.shardOf(name, length)));
     }
 
-    /** As {@link #open}, for a shard by its index. */
+    /** Locks a shard if this node serves it. The check comes first too, because a shard that arrives can be locked for long. */
+    final Shard lockServed(int index) {
+        Shard shard = node.shard(index);
+        while (true) {
+            if (shard.isServed()) {
+                shard.lock();
+                if (shard.isServed()) {
+                    used |= 1L << index;
+                    return shard;
+                }
+                shard.unlock();
+            }
+            ensureServed(1L << index);
+        }
+    }
+
+    /**
+     * Checks that this node serves a set of shards; bit i is shard i. Without their locks that can change at any time.
+     *
+     * @throws SynapException {@link ShardAwayException}, or CROSS_SLOT if they are in several groups
+     */
+    public void ensureServed(long shards) {
+        ensureServed(shards, -1);
+    }
+
+    /** @param slot one in these shards, which clients of the Redis protocol are told; -1 for any */
+    public void ensureServed(long shards, int slot) {
+        for (long rest = shards; rest != 0; rest &= rest - 1) {
+            if (!node.shard(Long.numberOfTrailingZeros(rest)).isServed()) {
+                SynapException refusal = node.groups().refusal(shards, slot);
+                if (refusal != null) {
+                    throw refusal;
+                }
+            }
+        }
+        used |= shards;
+    }
+
+    /** A command begins, see {@link #usedOthers}. */
+    public void beginCommand() {
+        used = 0;
+    }
+
+    /** Whether the present command has used another shard by a name that is still served here, so that no other group can execute it. */
+    public boolean usedOthers(int shard) {
+        return (used & ~(1L << shard) & node.groups().shardsOf(node.groups().self())) != 0;
+    }
+
+    /** As {@link #open}, for a shard by its index, wherever it is served. One that is away is empty. */
     public Shard openAt(int index) {
         Shard shard = node.shard(index);
         shard.lock();
+        return opened(shard);
+    }
+
+    private Shard opened(Shard shard) {
         open = shard;
-        progress.observe(index);
+        progress.observe(shard.index());
         return shard;
     }
 
@@ -80,11 +140,13 @@ public abstract sealed class ShardReader permits Access {
         return shard;
     }
 
-    /** Unlocks the shard that is open. */
+    /** Unlocks the shard that is open; there is none if it is served elsewhere. */
     public void close() {
-        Shard shard = openShard();
+        Shard shard = open;
         open = null;
-        shard.unlock();
+        if (shard != null) {
+            shard.unlock();
+        }
     }
 
     /** Finds an entry, 0 if it is absent, and keeps its shard locked. {@link #close} must follow. */
@@ -172,6 +234,11 @@ public abstract sealed class ShardReader permits Access {
     /** The approximate number of shared groups. */
     public int sharedGroupCount() {
         return node.engine().sharedGroupCount();
+    }
+
+    /** Which groups of the cluster serve which shards. */
+    public Groups groups() {
+        return node.groups();
     }
 
     /** Clients that wait for a queue or a room. */

@@ -102,6 +102,18 @@ public final class Waiters {
         }
     }
 
+    /** Wakes all waiters for names in a shard. Called under its lock. */
+    void wakeAll(int shard) {
+        for (Name name : lists.keySet()) {
+            if (name.shard == shard) {
+                lists.computeIfPresent(name, (same, list) -> {
+                    list.forEach(Waiter::wake);
+                    return list;
+                });
+            }
+        }
+    }
+
     private void wake(Name name) {
         // Within compute, so that no waiter is added or removed at the same time; waking only adds a task to an event
         // loop.

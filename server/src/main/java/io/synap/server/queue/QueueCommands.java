@@ -322,8 +322,8 @@ public final class QueueCommands {
      * @throws SynapException QUEUE_NOT_FOUND
      */
     public void read(NativeRange name, QueueReader reader) {
-        shard = Slots.shardOf(name.address(), name.length());
-        Shard opened = access.openAt(shard);
+        Shard opened = access.open(name.address(), name.length());
+        shard = opened.index();
         try {
             Queue queue = opened.queues().find(name.address(), name.length());
             if (queue == null) {

@@ -1,5 +1,6 @@
 package io.synap.server.relay;
 
+import io.synap.server.node.Groups;
 import io.synap.server.node.Leadership;
 import io.synap.server.node.Leadership.Server;
 import io.synap.server.node.Node;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,8 +50,8 @@ public final class LeaderRoute {
     private final Node node;
     private final Vertx vertx;
     private final Context context;
-    /** What leaders have not answered completely, with the names of these leaders. */
-    private final Map<Runnable, String> underWay = new HashMap<>();
+    /** What leaders have not answered completely, with these leaders. */
+    private final Map<Runnable, Server> underWay = new HashMap<>();
     /** Created when first needed. */
     private @Nullable NetClient client;
 
@@ -59,29 +61,62 @@ public final class LeaderRoute {
         this.context = context;
         Leadership leadership = node.leadership();
         if (leadership != null) {
-            leadership.onLeader(name -> context.runOnContext(changed -> endOthers(name)));
+            leadership.onLeader(name -> context.runOnContext(changed -> endOthers(Groups.OWN, name)));
+            node.groups().onLeader(leader -> context.runOnContext(changed -> endOthers(leader.group(), leader.name())));
         }
     }
 
-    private void endOthers(String leader) {
+    private void endOthers(int group, String leader) {
         List<Runnable> ends = underWay.entrySet().stream()
-                .filter(each -> !each.getValue().equals(leader))
+                .filter(each -> each.getValue().group() == group
+                        && !each.getValue().name().equals(leader))
                 .map(Map.Entry::getKey)
                 .toList();
         ends.forEach(underWay::remove);
         ends.forEach(Runnable::run);
     }
 
+    /**
+     * Looks for the leader of another group, for as long as a request may wait.
+     *
+     * @param group tells which one it is by now, such as the one that serves a shard; 0 while the request has to wait
+     * @param request is executed here if that is the own group
+     */
+    public void find(IntSupplier group, Request request) {
+        look(group, request, deadline());
+    }
+
+    /** As {@link #find(IntSupplier, Request)}, for the group that serves a shard. */
+    public void find(int shard, Request request) {
+        find(() -> node.groups().server(shard), request);
+    }
+
+    private void look(IntSupplier group, Request request, long deadline) {
+        int number = group.getAsInt();
+        Server leader = node.groups().leader(number);
+        Runnable again = () -> vertx.setTimer(Leadership.LOOK_MILLIS, timer -> look(group, request, deadline));
+        decide(request, number == node.groups().self(), leader, again, deadline);
+    }
+
     /** Looks for the leader, for as long as a request may wait. */
     public void find(Request request) {
-        look(request, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Leadership.WAIT_MILLIS_MAX));
+        look(request, deadline());
+    }
+
+    private static long deadline() {
+        return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Leadership.WAIT_MILLIS_MAX);
     }
 
     private void look(Request request, long deadline) {
         Leadership leadership = node.leadership();
         Server leader = leadership == null ? null : leadership.otherLeader();
         Runnable again = () -> vertx.setTimer(Leadership.LOOK_MILLIS, timer -> look(request, deadline));
-        if (node.role() == Role.PRIMARY) {
+        decide(request, node.role() == Role.PRIMARY, leader, again, deadline);
+    }
+
+    private static void decide(
+            Request request, boolean isHere, @Nullable Server leader, Runnable again, long deadline) {
+        if (isHere) {
             request.executeHere();
         } else if (System.nanoTime() - deadline > 0) {
             request.giveUp();
@@ -124,12 +159,14 @@ public final class LeaderRoute {
 
     /** Adds what a leader has to answer, with what ends it without an answer. */
     public void add(Runnable end, Server leader) {
-        underWay.put(end, leader.name());
+        underWay.put(end, leader);
         Leadership leadership = node.leadership();
-        Server present = leadership == null ? null : leadership.leader();
+        Server present = leadership != null && leader.group() == Groups.OWN
+                ? leadership.leader()
+                : node.groups().leader(leader.group());
         if (present != null && !present.name().equals(leader.name())) {
             // It has changed since the connection was opened.
-            context.runOnContext(added -> endOthers(present.name()));
+            context.runOnContext(added -> endOthers(present.group(), present.name()));
         }
     }
 

@@ -252,6 +252,10 @@ final class Call {
         return known;
     }
 
+    boolean hasProgress() {
+        return progress != null;
+    }
+
     /** Returns the progress and removes it here; null if the command is not executed in slices. */
     @Nullable
     Progress takeProgress() {

@@ -5,21 +5,25 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.command.KeySpec;
+import io.synap.server.node.Groups;
 import io.synap.server.node.Leadership;
+import io.synap.server.node.Leadership.Server;
 import io.synap.server.node.Node;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The cluster in the words of Redis, for clients that find the right server by themselves: the leader has all slots, and the
- * other members are its replicas. Confined to one event loop.
+ * The cluster in the words of Redis, for clients that find the right server by themselves: the leader of a group has its slots,
+ * and the other members are its replicas. Confined to one event loop.
  */
 final class ClusterCommands {
     private static final String DISABLED = "This instance has cluster support disabled";
@@ -37,7 +41,7 @@ final class ClusterCommands {
                         "MYID",
                         2,
                         "Return the id of this member.",
-                        call -> call.reply().bulk(id(leadership().self())))
+                        call -> call.reply().bulk(ownId()))
                 .add("KEYSLOT", 3, "Return the slot of a key.", ClusterCommands::keySlot)
                 .add("SLOTS", 2, "Return which members have which slots.", this::slots)
                 .add("SHARDS", 2, "Return the members with their slots.", this::shards)
@@ -76,7 +80,7 @@ final class ClusterCommands {
      * @throws SynapException always
      */
     static void redirect(Node node, KeySpec keys, RespArguments arguments) {
-        Leadership.Server leader = joined(node).otherLeader();
+        Server leader = joined(node).otherLeader();
         if (leader == null) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
@@ -93,8 +97,13 @@ final class ClusterCommands {
         call.reply().integer(Slots.slotOf(call.address(2), call.length(2)));
     }
 
-    /** Members are known by names; Redis has 40 hexadecimal digits. */
-    private static String id(String name) {
+    private String ownId() {
+        return id(node.groups().self(), leadership().self());
+    }
+
+    /** Members are known by names, which other groups can use too; Redis has 40 hexadecimal digits. */
+    private static String id(int group, String member) {
+        String name = group == Groups.FIRST ? member : group + " " + member;
         try {
             byte[] hash = MessageDigest.getInstance("SHA-1").digest(name.getBytes(StandardCharsets.UTF_8));
             return HexFormat.of().formatHex(hash);
@@ -103,92 +112,147 @@ final class ClusterCommands {
         }
     }
 
-    private void info(Call call) {
+    /**
+     * A group of nodes.
+     *
+     * @param members its leader first; none if that is not known
+     * @param ranges the first and the last slot of each
+     */
+    private record Part(int group, List<Server> members, List<int[]> ranges) {
+
+        String id(Server member) {
+            return ClusterCommands.id(group, member.name());
+        }
+
+        boolean leads(Server member) {
+            return member.equals(members.getFirst());
+        }
+    }
+
+    /** The own group, and the leaders of the others. */
+    private List<Part> parts() {
+        Groups groups = node.groups();
         Leadership leadership = leadership();
-        boolean led = leadership.leader() != null;
+        List<Part> parts = new ArrayList<>();
+        Server leader = leadership.leader();
+        Stream<Server> own = leader == null
+                ? Stream.of()
+                : Stream.concat(Stream.of(leader), leadership.servers().stream().filter(each -> !each.equals(leader)));
+        parts.add(part(groups.self(), own));
+        groups.others().forEach(group -> parts.add(part(group, Stream.ofNullable(groups.leader(group)))));
+        return parts;
+    }
+
+    private Part part(int group, Stream<Server> members) {
+        List<int[]> ranges = new ArrayList<>();
+        for (long rest = node.groups().shardsOf(group); rest != 0; ) {
+            int first = Long.numberOfTrailingZeros(rest);
+            int end = first + Long.numberOfTrailingZeros(~(rest >>> first));
+            ranges.add(new int[] {Slots.firstSlot(first), Slots.firstSlot(end) - 1});
+            rest = end == Slots.SHARDS ? 0 : rest & -1L << end;
+        }
+        return new Part(group, members.filter(each -> each.ports().resp() > 0).toList(), ranges);
+    }
+
+    private void info(Call call) {
+        List<Part> parts = parts();
+        int served = parts.stream()
+                .filter(each -> !each.members.isEmpty())
+                .flatMap(each -> each.ranges.stream())
+                .mapToInt(range -> range[1] - range[0] + 1)
+                .sum();
         Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("cluster_state", led ? "ok" : "fail");
+        facts.put("cluster_state", served == Slots.SLOTS ? "ok" : "fail");
         facts.put("cluster_slots_assigned", Slots.SLOTS);
-        facts.put("cluster_slots_ok", led ? Slots.SLOTS : 0);
+        facts.put("cluster_slots_ok", served);
         facts.put("cluster_slots_pfail", 0);
-        facts.put("cluster_slots_fail", led ? 0 : Slots.SLOTS);
-        facts.put("cluster_known_nodes", leadership.servers().size());
-        facts.put("cluster_size", 1);
+        facts.put("cluster_slots_fail", Slots.SLOTS - served);
+        facts.put(
+                "cluster_known_nodes",
+                leadership().servers().size()
+                        + parts.stream()
+                                .skip(1)
+                                .mapToInt(each -> each.members.size())
+                                .sum());
+        facts.put(
+                "cluster_size",
+                parts.stream().filter(each -> !each.ranges.isEmpty()).count());
         StringBuilder text = new StringBuilder();
         facts.forEach(
                 (name, value) -> text.append(name).append(':').append(value).append("\r\n"));
         call.reply().verbatim(text.toString());
     }
 
-    /** The leader, and then the other members. */
-    private List<Leadership.Server> members(Call call) {
+    /** The groups that have a leader. */
+    private List<Part> led(Call call) {
         call.connection().client().learnsSlots();
-        Leadership leadership = leadership();
-        Leadership.Server leader = leadership.leader();
-        if (leader == null) {
+        if (leadership().leader() == null) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
-        return Stream.concat(Stream.of(leader), leadership.servers().stream().filter(each -> !each.equals(leader)))
-                .filter(each -> each.ports().resp() > 0)
-                .toList();
+        return parts().stream().filter(each -> !each.members.isEmpty()).toList();
     }
 
     private void slots(Call call) {
-        List<Leadership.Server> members = members(call);
+        List<Part> parts = led(call);
         Reply reply = call.reply();
-        reply.array(1);
-        reply.array(2 + members.size());
-        reply.integer(0);
-        reply.integer(Slots.SLOTS - 1);
-        for (Leadership.Server each : members) {
-            reply.array(4);
-            reply.bulk(each.host());
-            reply.integer(each.ports().resp());
-            reply.bulk(id(each.name()));
-            reply.array(0);
+        reply.array(parts.stream().mapToInt(each -> each.ranges.size()).sum());
+        for (Part part : parts) {
+            for (int[] range : part.ranges) {
+                reply.array(2 + part.members.size());
+                reply.integer(range[0]);
+                reply.integer(range[1]);
+                for (Server each : part.members) {
+                    reply.array(4);
+                    reply.bulk(each.host());
+                    reply.integer(each.ports().resp());
+                    reply.bulk(part.id(each));
+                    reply.array(0);
+                }
+            }
         }
     }
 
     private void shards(Call call) {
-        List<Leadership.Server> members = members(call);
+        List<Part> parts = led(call);
         Reply reply = call.reply();
-        reply.array(1);
-        reply.map(2);
-        reply.bulk("slots");
-        reply.array(2);
-        reply.integer(0);
-        reply.integer(Slots.SLOTS - 1);
-        reply.bulk("nodes");
-        reply.array(members.size());
-        for (Leadership.Server each : members) {
-            reply.map(7);
-            reply.field("id", id(each.name()));
-            reply.field("port", each.ports().resp());
-            reply.field("ip", each.host());
-            reply.field("endpoint", each.host());
-            reply.field("role", each.equals(members.getFirst()) ? "master" : "replica");
-            reply.field("replication-offset", 0);
-            reply.field("health", "online");
+        reply.array(parts.size());
+        for (Part part : parts) {
+            reply.map(2);
+            reply.bulk("slots");
+            reply.array(2 * part.ranges.size());
+            part.ranges.stream().flatMapToInt(IntStream::of).forEach(reply::integer);
+            reply.bulk("nodes");
+            reply.array(part.members.size());
+            for (Server each : part.members) {
+                reply.map(7);
+                reply.field("id", part.id(each));
+                reply.field("port", each.ports().resp());
+                reply.field("ip", each.host());
+                reply.field("endpoint", each.host());
+                reply.field("role", part.leads(each) ? "master" : "replica");
+                reply.field("replication-offset", 0);
+                reply.field("health", "online");
+            }
         }
     }
 
     private void nodes(Call call) {
-        List<Leadership.Server> members = members(call);
-        String leader = id(members.getFirst().name());
         StringBuilder text = new StringBuilder();
-        for (Leadership.Server each : members) {
-            boolean leads = each.equals(members.getFirst());
-            StringJoiner line = new StringJoiner(" ", "", "\n");
-            line.add(id(each.name()));
-            line.add(
-                    each.host() + ":" + each.ports().resp() + "@" + each.ports().resp());
-            line.add((each.name().equals(leadership().self()) ? "myself," : "") + (leads ? "master" : "slave"));
-            line.add(leads ? "-" : leader);
-            line.add("0 0 1 connected");
-            if (leads) {
-                line.add("0-" + (Slots.SLOTS - 1));
+        for (Part part : led(call)) {
+            for (Server each : part.members) {
+                boolean leads = part.leads(each);
+                StringJoiner line = new StringJoiner(" ", "", "\n");
+                line.add(part.id(each));
+                line.add(each.host() + ":" + each.ports().resp() + "@"
+                        + each.ports().resp());
+                line.add((part.id(each).equals(ownId()) ? "myself," : "") + (leads ? "master" : "slave"));
+                line.add(leads ? "-" : part.id(part.members.getFirst()));
+                line.add("0 0 " + part.group + " connected");
+                if (leads) {
+                    part.ranges.forEach(range -> line.add(range[0] + "-" + range[1]));
+                }
+                text.append(line);
             }
-            text.append(line);
         }
         call.reply().verbatim(text.toString());
     }

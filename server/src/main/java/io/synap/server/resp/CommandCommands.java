@@ -208,34 +208,37 @@ final class CommandCommands {
         if (!wanted.spec().accepts(count)) {
             throw Call.error("Invalid number of arguments specified for command");
         }
-        List<Integer> found = keys.isByKeyword() ? keysAfter(keys.keyword(), call) : keysAt(keys, count);
+        List<Integer> found = keys(keys, call.arguments(), 2);
         if (found.isEmpty()) {
             throw Call.error("Invalid arguments specified for command");
         }
         RespArguments arguments = call.arguments();
         call.reply().array(found.size());
         for (int each : found) {
-            call.reply().bulk(arguments.address(each + 2), arguments.length(each + 2));
+            call.reply().bulk(arguments.address(each), arguments.length(each));
         }
     }
 
-    private static List<Integer> keysAt(KeySpec keys, int count) {
-        int last = keys.last() < 0 ? count + keys.last() : keys.last();
+    /**
+     * Which arguments are keys.
+     *
+     * @param name the argument that is the name of the command
+     */
+    static List<Integer> keys(KeySpec keys, RespArguments arguments, int name) {
+        int count = arguments.count();
+        int first = name + keys.first();
+        int last = Math.min(count - 1, keys.last() < 0 ? count + keys.last() : name + keys.last());
+        if (keys.isByKeyword()) {
+            int keyword = name + 1;
+            while (keyword < count && !arguments.is(keyword, keys.keyword())) {
+                keyword++;
+            }
+            first = keyword + 1;
+            last = keyword + (count - first) / 2;
+        }
         List<Integer> found = new ArrayList<>();
-        for (int i = keys.first(); i <= last; i += keys.step()) {
+        for (int i = first; keys.any() && i <= last; i += Math.max(1, keys.step())) {
             found.add(i);
-        }
-        return found;
-    }
-
-    private static List<Integer> keysAfter(String keyword, Call call) {
-        List<Integer> found = new ArrayList<>();
-        int first = 3;
-        while (first < call.count() && !call.is(first, keyword)) {
-            first++;
-        }
-        for (int i = 1; i <= (call.count() - first - 1) / 2; i++) {
-            found.add(first + i - 2);
         }
         return found;
     }

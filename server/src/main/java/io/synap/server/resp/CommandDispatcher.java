@@ -7,6 +7,7 @@ import io.synap.server.command.AccessControl;
 import io.synap.server.command.LeaderCommands;
 import io.synap.server.node.Access;
 import io.synap.server.node.Node;
+import io.synap.server.node.ShardAwayException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +30,7 @@ final class CommandDispatcher {
     private final CommandMetrics metrics;
     private final PauseGate pauses;
     private final SlowCommandTimer slow;
+    private final ShardRedirects shards;
     /** The log position on which earlier slices of the last command depend. */
     private long awaited;
 
@@ -42,6 +44,7 @@ final class CommandDispatcher {
         this.metrics = loop.metrics();
         this.pauses = loop.pauses();
         this.slow = loop.slow();
+        this.shards = new ShardRedirects(node, access);
     }
 
     /** Executes one command. Returns false if it must wait, and has to be executed again. */
@@ -64,10 +67,7 @@ final class CommandDispatcher {
             if (mustWait(connection, command, arguments)) {
                 return false;
             }
-            command.handler().execute(call);
-            if (call.isPostponed()) {
-                reply.rewind();
-                connection.input().postpone(call.progress());
+            if (!complete(connection, command, arguments)) {
                 return false;
             }
         } catch (SynapException error) {
@@ -98,6 +98,25 @@ final class CommandDispatcher {
             endReply(connection);
         }
         return true;
+    }
+
+    /** Calls the handler; false if it has to be called again. */
+    private boolean complete(RespConnection connection, Command command, RespArguments arguments) {
+        try {
+            command.handler().execute(call);
+        } catch (ShardAwayException away) {
+            if (call.hasProgress() || !shards.mayRepeat(command.spec().keys(), arguments, away)) {
+                throw new SynapException(ErrorCode.SHARD_MOVING);
+            }
+            reply.rewind();
+            connection.stops().awaitShard();
+            return false;
+        }
+        if (call.isPostponed()) {
+            reply.rewind();
+            connection.input().postpone(call.progress());
+        }
+        return !call.isPostponed();
     }
 
     /**
@@ -139,9 +158,14 @@ final class CommandDispatcher {
         }
     }
 
-    /** Whether a pause holds the command or the log has no space for it; then the connection waits. */
+    /** Whether a pause or the move of a shard holds the command, or the log has no space for it; then the connection waits. */
     private boolean mustWait(RespConnection connection, Command command, RespArguments arguments) {
         if (connection.input().progress() == null && pauses.holds(connection, command)) {
+            return true;
+        }
+        if (connection.input().progress() == null
+                && shards.mustWait(command.spec().keys(), arguments)) {
+            connection.stops().awaitShard();
             return true;
         }
         if (command.writes()

@@ -1,7 +1,9 @@
 package io.synap.server.resp;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.synap.server.node.Leadership;
 import io.synap.server.socket.TimeSlices;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The reasons why a connection executes no further request. Confined to its event loop, except where noted. */
@@ -20,6 +22,9 @@ final class ConnectionStops {
     static final int AWAITING_TURN = 1 << 5;
     /** The next command is for the leader of the cluster. */
     static final int AWAITING_LEADER = 1 << 6;
+
+    /** The shard of the next command moves to another group. */
+    static final int AWAITING_SHARD = 1 << 7;
 
     private final RespConnection connection;
     private final EventExecutor eventLoop;
@@ -58,6 +63,11 @@ final class ConnectionStops {
     void awaitLog() {
         add(AWAITING_LOG);
         connection.loop().access().whenLogSpace(() -> eventLoop.execute(() -> resumeAfter(AWAITING_LOG)));
+    }
+
+    void awaitShard() {
+        add(AWAITING_SHARD);
+        var _ = eventLoop.schedule(() -> resumeAfter(AWAITING_SHARD), Leadership.LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     void awaitTurn() {

@@ -182,7 +182,7 @@ public final class TopicCommands {
     }
 
     private Deletion deleteLocked(Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> groups) {
-        access.lock(-1L);
+        access.lockAny(-1L);
         try {
             if (kind == Source.ROOM && shards.lockedRoom(source) == null) {
                 return Deletion.ABSENT;

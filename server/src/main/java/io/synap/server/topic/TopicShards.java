@@ -128,7 +128,9 @@ final class TopicShards {
     }
 
     private Shard locked(Bytes of) {
-        return access.shard(Slots.shardOf(set(of), name.length()));
+        int index = Slots.shardOf(set(of), name.length());
+        access.ensureServed(1L << index);
+        return access.shard(index);
     }
 
     @Nullable

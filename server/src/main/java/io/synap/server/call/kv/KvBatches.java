@@ -3,6 +3,7 @@ package io.synap.server.call.kv;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.EntryVisitor;
+import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.call.CallLimits;
@@ -43,15 +44,19 @@ final class KvBatches {
     JsonNode keys(CommandCall call) {
         JsonNode keys = call.payload().array("keys", limits.batchMax());
         AllowedNames allowed = call.allowed();
+        boolean servesAll = store.access().groups().servesAll();
+        long shards = 0;
         for (JsonNode key : keys) {
             if (!key.isTextual() && !key.isBinary()) {
                 throw Fields.invalid("field 'keys' must hold strings");
             }
-            if (!allowed.isAll()) {
+            if (!allowed.isAll() || !servesAll) {
                 store.key(key);
                 allowed.require(store.key);
+                shards |= 1L << Slots.shardOf(store.key.address(), store.key.length());
             }
         }
+        store.access().ensureServed(shards);
         return keys;
     }
 

@@ -5,6 +5,8 @@ import io.synap.replication.consensus.Setup;
 import io.synap.server.call.CommandCall;
 import io.synap.server.call.CommandRegistry;
 import io.synap.server.cluster.ClusterAdmin;
+import io.synap.server.shards.GroupAdmin;
+import io.synap.server.shards.GroupState;
 import io.synap.server.value.ValueOutput;
 import java.util.Locale;
 import java.util.concurrent.CompletionStage;
@@ -20,7 +22,11 @@ final class ClusterCommands {
     void register(CommandRegistry registry) {
         registry.add("cluster.status", this::status)
                 .add("cluster.drain", this::drain)
-                .add("cluster.remove", this::remove);
+                .add("cluster.remove", this::remove)
+                .add("cluster.groups", this::groups)
+                .add("cluster.add_group", this::addGroup)
+                .add("cluster.remove_group", this::removeGroup)
+                .add("cluster.move", this::move);
     }
 
     /** Answers the leader, and what each member does. */
@@ -39,6 +45,62 @@ final class ClusterCommands {
     private void remove(CommandCall call) {
         String member = call.payload().text("node");
         answer(call, admin.cluster().remove(member, call.clientId()));
+    }
+
+    /** Answers the groups, each with its shards. */
+    private void groups(CommandCall call) {
+        call.await(admin.cluster().groups(), groups -> {
+            call.out().beginObject().name("groups").beginArray();
+            groups.forEach(each -> write(call.out(), each));
+            call.out().endArray().endObject();
+        });
+    }
+
+    private void addGroup(CommandCall call) {
+        String members = call.payload().text("nodes");
+        call.await(
+                admin.cluster().addGroup(members),
+                number -> call.out().beginObject().name("group").number(number).endObject());
+    }
+
+    private void removeGroup(CommandCall call) {
+        int group = small(call, "group");
+        answer(call, admin.cluster().removeGroup(group));
+    }
+
+    /** Answers when the shard has moved. */
+    private void move(CommandCall call) {
+        int shard = small(call, "shard");
+        int group = small(call, "group");
+        answer(call, admin.cluster().move(shard, group));
+    }
+
+    private static int small(CommandCall call, String field) {
+        return Math.clamp(call.payload().integer(field), -1, Integer.MAX_VALUE);
+    }
+
+    private static void write(ValueOutput out, GroupAdmin.Shown group) {
+        GroupState state = group.state();
+        out.beginObject().name("group").number(group.number());
+        out.name("leader").text(state == null ? "" : state.leader().name());
+        out.name("members").beginArray();
+        group.members().forEach(each -> out.text(each.toString()));
+        out.endArray();
+        writeShards(out.name("shards"), group.shards());
+        if (state != null) {
+            writeShards(out.name("leaving"), state.leaving());
+            out.name("keys").number(state.keys());
+            out.name("used_bytes").number(state.usedBytes());
+        }
+        out.endObject();
+    }
+
+    private static void writeShards(ValueOutput out, long shards) {
+        out.beginArray();
+        for (long rest = shards; rest != 0; rest &= rest - 1) {
+            out.number(Long.numberOfTrailingZeros(rest));
+        }
+        out.endArray();
     }
 
     private static void answer(CommandCall call, CompletionStage<Boolean> done) {

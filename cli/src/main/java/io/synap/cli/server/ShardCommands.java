@@ -1,0 +1,144 @@
+package io.synap.cli.server;
+
+import static io.synap.cli.command.Printer.done;
+
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.Invocation;
+import io.synap.cli.command.Parameter;
+import io.synap.cli.output.Fields;
+import io.synap.client.error.RejectedException;
+import io.synap.client.wire.Value;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** The commands of the group {@code cluster} about its groups of nodes, and their shards. Stateless. */
+final class ShardCommands {
+
+    private static final List<String> COLUMNS = List.of("group", "leader", "shards", "keys", "used_bytes", "members");
+
+    /** A move takes as long as the copy of a shard. */
+    private static final Duration MOVE_TIME_MAX = Duration.ofHours(1);
+
+    private static final Parameter<String> NODES =
+            Parameter.text("NODES", "nodes", "Its members as in cluster.nodes, such as m1@db4:15700,m2@db5:15700.");
+    private static final Parameter<Long> GROUP = Parameter.number("GROUP", "group", "The number of the group.");
+    private static final Parameter<Long> SHARD = Parameter.number("SHARD", "shard", "0 to 63; a slot divided by 256.");
+    private static final Parameter<List<Long>> WITHOUT =
+            Parameter.numbers("--without GROUP", "", "Move all shards away from this group.");
+
+    private ShardCommands() {}
+
+    static void addTo(CommandGroup cluster) {
+        cluster.command(
+                        "groups",
+                        "Show the groups of nodes, and how many shards they have. Exit code 1 if one has no leader.")
+                .runs(ShardCommands::list);
+        cluster.command("add-group", "Make a cluster without data a further group of this one.", NODES)
+                .calls(
+                        "cluster.add_group",
+                        done(result -> "the servers are group "
+                                + result.get("group").integer() + "; './synap cluster rebalance' moves shards to it"));
+        cluster.command("remove-group", "Remove a group that has no shards. Its servers can be stopped then.", GROUP)
+                .calls("cluster.remove_group", done(result -> "the group does not belong to the cluster any more"));
+        cluster.command("move", "Move a shard to another group, while clients use it.", SHARD, GROUP)
+                .runs(ShardCommands::move);
+        cluster.command(
+                        "rebalance",
+                        "Move shards until all groups have about as many. Exit code 1 if that is not possible.",
+                        WITHOUT)
+                .runs(ShardCommands::rebalance);
+    }
+
+    /** Asks over HTTP, because a WebSocket opens only if there is a leader. */
+    private static List<Value> groups(Invocation run) throws InterruptedException {
+        return HttpRequests.json(run, "GET", "/api/v1/cluster/groups", run.deadline())
+                .get("groups")
+                .elements();
+    }
+
+    private static int list(Invocation run) throws InterruptedException {
+        List<Value> groups = groups(run);
+        run.output()
+                .rows(
+                        COLUMNS,
+                        run.output().isJson()
+                                ? groups
+                                : groups.stream().map(ShardCommands::row).toList());
+        boolean led =
+                groups.stream().noneMatch(each -> each.get("leader").text().isEmpty());
+        return led ? ExitCodes.OK : ExitCodes.NEGATIVE;
+    }
+
+    private static Value row(Value group) {
+        return new Fields()
+                .value("group", group.get("group"))
+                .value("leader", group.get("leader"))
+                .value("shards", new Value.Whole(group.get("shards").elements().size()))
+                .value("keys", group.get("keys"))
+                .value("used_bytes", group.get("used_bytes"))
+                .text(
+                        "members",
+                        group.get("members").elements().stream()
+                                .map(Value::text)
+                                .collect(Collectors.joining(",")))
+                .make();
+    }
+
+    private static int move(Invocation run) throws InterruptedException {
+        Value result = move(run, run.get(SHARD), run.get(GROUP));
+        run.output().done(result, result.get("changed").flag() ? "the shard has moved" : "the group has it already");
+        return ExitCodes.OK;
+    }
+
+    /** Over HTTP too, which is not interrupted when the leader of the server's group changes. */
+    private static Value move(Invocation run, long shard, long group) throws InterruptedException {
+        String body = "{\"shard\":" + shard + ",\"group\":" + group + "}";
+        return HttpRequests.json(run, "POST", "/api/v1/cluster/move", body, run.deadlineOr(MOVE_TIME_MAX));
+    }
+
+    private static int rebalance(Invocation run) throws InterruptedException {
+        Map<Integer, List<Integer>> shards = new TreeMap<>();
+        for (Value group : groups(run)) {
+            int number = (int) group.get("group").integer();
+            if (group.get("leader").text().isEmpty()) {
+                run.output().note("group " + number + " has no leader; nothing was moved");
+                return ExitCodes.NEGATIVE;
+            }
+            shards.put(
+                    number,
+                    group.get("shards").elements().stream()
+                            .map(each -> (int) each.integer())
+                            .toList());
+        }
+        List<Integer> emptied =
+                run.find(WITHOUT).orElse(List.of()).stream().map(Long::intValue).toList();
+        if (!shards.keySet().containsAll(emptied) || emptied.containsAll(shards.keySet())) {
+            throw run.misused("--without names some of the groups " + shards.keySet() + ", but not all");
+        }
+        Rebalancing plan = new Rebalancing(shards, emptied);
+        int moved = 0;
+        for (Optional<Rebalancing.Move> next = plan.next(); next.isPresent(); next = plan.next()) {
+            Rebalancing.Move move = next.get();
+            try {
+                var _ = move(run, move.shard(), move.to());
+                plan.done(move);
+                moved++;
+                run.output()
+                        .note("shard " + move.shard() + " has moved from group " + move.from() + " to " + move.to());
+            } catch (RejectedException stays) {
+                run.output().note(String.valueOf(stays.getMessage()));
+            }
+        }
+        Value result = new Fields()
+                .value("moved", new Value.Whole(moved))
+                .value("even", new Value.Flag(plan.isEven()))
+                .make();
+        run.output().done(result, "moved shards: " + moved + (plan.isEven() ? "" : "; others have to stay"));
+        return plan.isEven() ? ExitCodes.OK : ExitCodes.NEGATIVE;
+    }
+}

@@ -1,0 +1,186 @@
+package io.synap.server.node;
+
+import io.synap.engine.Engine;
+import io.synap.protocol.Slots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.state.Placement;
+import io.synap.protocol.state.Placement.State;
+import io.synap.server.node.Leadership.Server;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The groups of nodes that form a cluster, and which shards each one serves. Thread-safe. A single server and a cluster that no
+ * group was added to are group 1, with all shards.
+ *
+ * <p>What this node knows of other groups can be a moment old. Only the state of a shard decides whether it is served here.
+ */
+public final class Groups {
+
+    /** The group that a cluster begins with. It cannot be removed. */
+    public static final int FIRST = 1;
+
+    /** Stands for the group of this node, whose number changes when it is added to a cluster. */
+    public static final int OWN = 0;
+
+    private final Engine engine;
+    private final Map<Integer, Server> leaders = new ConcurrentHashMap<>();
+    private final List<Consumer<Server>> listeners = new CopyOnWriteArrayList<>();
+
+    /** What the other groups have said. */
+    private final AtomicReferenceArray<@Nullable Placement> told = new AtomicReferenceArray<>(Slots.SHARDS);
+
+    /** When the placement of each shard has last changed here. */
+    private final AtomicLongArray placedNanos = new AtomicLongArray(Slots.SHARDS);
+
+    /** The shards that are not served here; bit i is shard i. */
+    private final AtomicLong elsewhere = new AtomicLong();
+
+    private volatile int self = FIRST;
+    private volatile List<Integer> others = List.of();
+
+    Groups(Engine engine) {
+        this.engine = engine;
+        for (int shard = 0; shard < Slots.SHARDS; shard++) {
+            placed(shard);
+        }
+    }
+
+    /** The number of this node's group. */
+    public int self() {
+        return self;
+    }
+
+    /** The numbers of the other groups, ascending. */
+    public List<Integer> others() {
+        return others;
+    }
+
+    /** Sets which groups there are. */
+    public void are(int own, List<Integer> further) {
+        self = own;
+        others = List.copyOf(further);
+        leaders.keySet().retainAll(further);
+    }
+
+    /** The leader of another group; null if it is not known. */
+    public @Nullable Server leader(int group) {
+        return leaders.get(group);
+    }
+
+    /** Sets the leader of another group; null if it does not answer. */
+    public void leader(int group, @Nullable Server leader) {
+        if (leader == null) {
+            leaders.remove(group);
+        } else if (!leader.equals(leaders.put(group, leader))) {
+            listeners.forEach(each -> each.accept(leader));
+        }
+    }
+
+    /** Adds a listener that is called when another group has another leader. It must not wait. */
+    public void onLeader(Consumer<Server> listener) {
+        listeners.add(listener);
+    }
+
+    /** Another group has said that it serves a shard after so many moves. */
+    public void serves(int group, int shard, long moves) {
+        Placement said = new Placement(State.AWAY, group, moves);
+        told.accumulateAndGet(shard, said, (known, next) -> known != null && known.moves() > moves ? known : next);
+    }
+
+    /** The group that serves a shard. A shard that leaves belongs to this one until the other one has it. */
+    public int owner(int shard) {
+        Placement own = engine.shard(shard).placement();
+        if (own.state() == State.SERVED || own.state() == State.LEAVING) {
+            return self;
+        }
+        Placement said = told.get(shard);
+        return said != null && said.moves() >= own.moves() ? said.group() : own.group();
+    }
+
+    /** As {@link #owner}, but 0 while no group takes requests for the shard from this one. */
+    public int server(int shard) {
+        int owner = owner(shard);
+        return owner == self && !engine.shard(shard).isServed() ? 0 : owner;
+    }
+
+    /** The shards of a group; bit i is shard i. */
+    public long shardsOf(int group) {
+        long shards = 0;
+        for (int shard = 0; shard < Slots.SHARDS; shard++) {
+            shards |= owner(shard) == group ? 1L << shard : 0;
+        }
+        return shards;
+    }
+
+    void placed(int shard) {
+        placedNanos.set(shard, System.nanoTime());
+        boolean isServed = engine.shard(shard).isServed();
+        elsewhere.updateAndGet(shards -> isServed ? shards & ~(1L << shard) : shards | 1L << shard);
+    }
+
+    /** Whether this node serves all shards. */
+    public boolean servesAll() {
+        return elsewhere.get() == 0;
+    }
+
+    /** Whether a shard leaves, and requests for it should still wait until the other group serves it. */
+    public boolean isAwaited(int shard) {
+        return engine.shard(shard).placement().state() == State.LEAVING
+                && System.nanoTime() - placedNanos.get(shard)
+                        < TimeUnit.MILLISECONDS.toNanos(Leadership.WAIT_MILLIS_MAX);
+    }
+
+    /**
+     * Why a command on a set of shards is not executed here; null if they are all served here. Bit i is shard i.
+     *
+     * @param slot what a client of the Redis protocol is told, if it is in one of these shards
+     */
+    @Nullable
+    SynapException refusal(long shards, int slot) {
+        int away = -1;
+        int owner = 0;
+        boolean apart = false;
+        for (long rest = shards; rest != 0; rest &= rest - 1) {
+            int shard = Long.numberOfTrailingZeros(rest);
+            State state = engine.shard(shard).placement().state();
+            if (state == State.LEAVING) {
+                return moving(shard);
+            }
+            int its = state == State.SERVED ? self : owner(shard);
+            apart |= owner != 0 && its != owner;
+            owner = its;
+            away = state == State.SERVED || (away >= 0 && away == Slots.shardOfSlot(slot)) ? away : shard;
+        }
+        if (away < 0) {
+            return null;
+        }
+        return apart ? new SynapException(ErrorCode.CROSS_SLOT) : moved(away, owner, slot);
+    }
+
+    private static SynapException moving(int shard) {
+        return new ShardAwayException(shard, ErrorCode.SHARD_MOVING, ErrorCode.SHARD_MOVING.message());
+    }
+
+    private SynapException moved(int shard, int owner, int slot) {
+        Server leader = leaders.get(owner);
+        if (leader == null) {
+            return new ShardAwayException(
+                    shard, ErrorCode.NO_LEADER, "group " + owner + " of the cluster has no leader; retry later");
+        }
+        int shown = Slots.shardOfSlot(slot) == shard ? slot : Slots.firstSlot(shard);
+        return new ShardAwayException(
+                shard,
+                ErrorCode.MOVED,
+                shown + " " + leader.host() + ":" + leader.ports().resp());
+    }
+}

@@ -1,0 +1,143 @@
+package io.synap.server.shards;
+
+import io.synap.engine.Shard;
+import io.synap.protocol.Slots;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.state.Placement;
+import io.synap.protocol.state.Placement.State;
+import io.synap.server.node.MemoryBudget;
+import io.synap.server.node.Node;
+import io.synap.server.shards.GroupClient.Body;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLongArray;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Receives shards from other groups, on the leader. Thread-safe. See {@link Departure} for the steps.
+ *
+ * <p>Each answer has the sequence of the shard's last step, and the next question must name it. So a late question, or one of an
+ * earlier attempt, changes nothing.
+ */
+final class Arrivals {
+
+    static final String BEGIN = "begin shard";
+    static final String PIECE = "piece of shard";
+
+    /** The answer to {@link #BEGIN} if this group has got the shard before. */
+    static final long ARRIVED = -1;
+
+    /** What follows a piece. */
+    static final int THEN_NOTHING = 0;
+
+    static final int THEN_LOAD = 1;
+    static final int THEN_SERVE = 2;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Arrivals.class);
+
+    /** Deadlines move with a shard, so they end so much too early or too late at most. */
+    private static final long TIME_APART_MILLIS_MAX = 1_000;
+
+    private static final long SILENT_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
+
+    private final Node node;
+    private final ShardWriter writer;
+    private final AtomicLongArray heardNanos = new AtomicLongArray(Slots.SHARDS);
+
+    Arrivals(Node node, ShardWriter writer) {
+        this.node = node;
+        this.writer = writer;
+        for (int shard = 0; shard < Slots.SHARDS; shard++) {
+            heardNanos.set(shard, System.nanoTime());
+        }
+    }
+
+    /** Removes what has arrived of a shard until now, and expects a copy. */
+    Body begin(DataInputStream in) throws IOException, InterruptedException {
+        int index = in.readInt();
+        Placement arriving = new Placement(State.ARRIVING, in.readInt(), in.readLong());
+        boolean isLeaving = in.readBoolean();
+        long bytes = in.readLong();
+        long time = in.readLong();
+        int level = in.readInt();
+        Shard shard = node.engine().shard(index);
+        // Nobody else can serve a shard that is leaving.
+        if (!isLeaving) {
+            ensureFits(bytes - shard.usedBytes(), time, level);
+        }
+        heardNanos.set(index, System.nanoTime());
+        long[] step = {ARRIVED};
+        writer.change(1L << index, operations -> {
+            if (shard.placement().moves() <= arriving.moves()) {
+                if (shard.isServed()) {
+                    throw new RefusedException("group " + node.groups().self() + " serves shard " + index + " too");
+                }
+                operations.execute(index, new SystemOperation.Place(arriving));
+                step[0] = shard.moveStep();
+            }
+        });
+        return out -> out.writeLong(step[0]);
+    }
+
+    private void ensureFits(long bytes, long time, int level) throws IOException {
+        String group = "group " + node.groups().self();
+        MemoryBudget budget = node.budget();
+        if (budget.maxBytes() > 0 && budget.usedBytes() + bytes > budget.maxBytes()) {
+            throw new RefusedException(group + " has no memory for " + bytes + " more bytes (memory.max)");
+        }
+        if (!node.featureLevel().allows(level)) {
+            throw new RefusedException(group + " does not have feature level " + level + "; upgrade it first");
+        }
+        long apart = Math.abs(node.time().now() - time);
+        if (apart > TIME_APART_MILLIS_MAX) {
+            throw new IOException("the time of " + group + " differs by " + apart + " ms; it approaches slowly");
+        }
+    }
+
+    /** Keeps the next bytes of a copy; can load them, and serve the shard. */
+    Body piece(DataInputStream in) throws IOException, InterruptedException {
+        int index = in.readInt();
+        long after = in.readLong();
+        int then = in.readByte();
+        long sequence = in.readLong();
+        Bytes piece = Bytes.of(in.readNBytes(ShardWriter.PIECE_BYTES_MAX));
+        Shard shard = node.engine().shard(index);
+        long[] step = new long[1];
+        writer.change(1L << index, operations -> {
+            Placement present = shard.placement();
+            if (present.state() != State.ARRIVING || shard.moveStep() != after) {
+                throw new IOException("group " + node.groups().self() + " has given up this copy of shard " + index);
+            }
+            if (piece.length() > 0) {
+                operations.execute(index, new SystemOperation.Piece(piece));
+            }
+            if (then != THEN_NOTHING) {
+                operations.execute(index, new SystemOperation.Load(sequence));
+            }
+            if (then == THEN_SERVE) {
+                operations.execute(
+                        index, new SystemOperation.Place(new Placement(State.SERVED, 0, present.moves() + 1)));
+            }
+            step[0] = shard.moveStep();
+            heardNanos.set(index, System.nanoTime());
+        });
+        if (then == THEN_SERVE) {
+            LOG.info("this group serves shard {}", index);
+        }
+        return out -> out.writeLong(step[0]);
+    }
+
+    /** Removes the copies that nobody continues. The other group still has these shards, and can begin again. */
+    void removeAbandoned() throws IOException, InterruptedException {
+        for (int index = 0; index < Slots.SHARDS; index++) {
+            Placement present = node.engine().shard(index).placement();
+            if (present.state() == State.ARRIVING && System.nanoTime() - heardNanos.get(index) > SILENT_NANOS_MAX) {
+                LOG.warn("group {} has not completed the move of shard {}", present.group(), index);
+                writer.place(index, present, new Placement(State.AWAY, present.group(), present.moves()));
+            }
+        }
+    }
+}

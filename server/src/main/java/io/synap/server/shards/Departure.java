@@ -1,0 +1,236 @@
+package io.synap.server.shards;
+
+import io.synap.engine.Shard;
+import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.MoveFrames;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.state.ImageOverrunException;
+import io.synap.protocol.state.Placement;
+import io.synap.protocol.state.Placement.State;
+import io.synap.protocol.state.ShardImage;
+import io.synap.replication.log.LogFollower;
+import io.synap.replication.log.LogPosition;
+import io.synap.replication.log.OperationLog;
+import io.synap.server.node.Node;
+import java.io.IOException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One attempt to move a shard to another group, on the leader of the group that has it. Confined to one thread.
+ *
+ * <ol>
+ *   <li>It sends an image of the shard, and then the shard's operations from the log, while clients use the shard.
+ *   <li>When the other group has almost everything, this one agrees that the shard is leaving. Requests for it wait.
+ *   <li>The other group gets the last operations, and agrees that it serves the shard.
+ *   <li>This group removes its data, and tells clients where the shard is.
+ * </ol>
+ *
+ * <p>After a failure in the first step nothing has changed for clients. After the second step there is no way back, because the other
+ * group may serve the shard already: each leader of this group attempts again until that group confirms it.
+ */
+final class Departure {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Departure.class);
+
+    /** The shard stops changing when a round has had less than this to send, or after the last round. */
+    private static final long REST_BYTES_MAX = 64 << 10;
+
+    private static final int ROUNDS_MAX = 20;
+    private static final long LOG_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+
+    private final Node node;
+    private final OperationLog log;
+    private final ShardWriter writer;
+    private final GroupClient target;
+    private final int index;
+    private final int to;
+    private final NativeBuffer header = new NativeBuffer(MoveFrames.HEADER_BYTES);
+    private final NativeBuffer piece = new NativeBuffer(ShardWriter.PIECE_BYTES_MAX);
+    private int filled;
+
+    /** What the other group has answered last. */
+    private long step;
+
+    // What the frames so far have reached.
+    private long sequence;
+    private long time;
+
+    Departure(Node node, OperationLog log, ShardWriter writer, GroupClient target, int index, int to) {
+        this.node = node;
+        this.log = log;
+        this.writer = writer;
+        this.target = target;
+        this.index = index;
+        this.to = to;
+    }
+
+    void run() throws IOException, InterruptedException {
+        Shard shard = node.engine().shard(index);
+        Placement first = shard.placement();
+        boolean isLeaving = first.state() == State.LEAVING;
+        Placement leaving = isLeaving ? first : new Placement(State.LEAVING, to, first.moves() + 1);
+        // What follows relies on what the group has agreed on, not on what only this node has executed.
+        writer.change(1L << index, operations -> {
+            if (!shard.placement().equals(first) || !(isLeaving || shard.isServed())) {
+                throw new IOException("shard " + index + " has moved meanwhile");
+            }
+        });
+        if (!isLeaving) {
+            Ties.ensureNone(node.newAccess(), index);
+        }
+        step = begin(leaving.moves() - 1, isLeaving, shard.usedBytes());
+        if (step == Arrivals.ARRIVED && !isLeaving) {
+            throw new RefusedException("group " + to + " knows of later moves of shard " + index
+                    + "; one of the groups has the data of an earlier time");
+        }
+        if (step != Arrivals.ARRIVED) {
+            if (isLeaving) {
+                sendImage();
+                send(Arrivals.THEN_SERVE);
+            } else {
+                sendWhileServed(leaving);
+            }
+        }
+        writer.place(index, leaving, new Placement(State.AWAY, to, leaving.moves()));
+    }
+
+    private long begin(long moves, boolean isLeaving, long bytes) throws IOException {
+        return target.ask(Arrivals.BEGIN, out -> {
+                    out.writeInt(index);
+                    out.writeInt(node.groups().self());
+                    out.writeLong(moves);
+                    out.writeBoolean(isLeaving);
+                    out.writeLong(bytes);
+                    out.writeLong(node.time().now());
+                    out.writeInt(node.featureLevel().get());
+                })
+                .readLong();
+    }
+
+    private void sendWhileServed(Placement leaving) throws IOException, InterruptedException {
+        String hold = "move of shard " + index;
+        try (LogFollower follower = log.follow(node.sequences())) {
+            log.holds().hold(hold, follower.start().segment());
+            sendImage();
+            send(Arrivals.THEN_LOAD);
+            long sent = Long.MAX_VALUE;
+            for (int round = 0; round < ROUNDS_MAX && sent > REST_BYTES_MAX; round++) {
+                sent = addOperations(follower, Long.MAX_VALUE);
+                send(Arrivals.THEN_LOAD);
+            }
+            long begin = System.nanoTime();
+            addUntil(follower, leave(leaving));
+            send(Arrivals.THEN_SERVE);
+            LOG.info(
+                    "shard {} has moved to group {}; its requests waited for {} ms",
+                    index,
+                    to,
+                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
+        } finally {
+            log.holds().release(hold);
+        }
+    }
+
+    /** Returns the sequence of the operation after which the shard does not change. */
+    private long leave(Placement leaving) throws IOException, InterruptedException {
+        Shard shard = node.engine().shard(index);
+        long[] last = new long[1];
+        writer.change(-1L, operations -> {
+            Ties.ensureNoneLocked(node.engine(), index);
+            operations.execute(index, new SystemOperation.Place(leaving));
+            last[0] = shard.sequence();
+        });
+        return last[0];
+    }
+
+    private void sendImage() throws IOException, InterruptedException {
+        try (ShardImage image = node.engine().openImage(index)) {
+            while (image.next((items, length) -> add(MoveFrames.ITEMS, items, Math.toIntExact(length)))) {
+                if (Thread.interrupted()) {
+                    throw new InterruptedException();
+                }
+            }
+            sequence = image.sequence();
+            time = image.time();
+            add(sequence, 0, 0);
+        } catch (ImageOverrunException overrun) {
+            throw new IOException("shard " + index + " changes faster than it is copied", overrun);
+        }
+    }
+
+    /** An operation is in the log's files a moment after the members have agreed on it. */
+    private void addUntil(LogFollower follower, long last) throws IOException, InterruptedException {
+        Semaphore readable = new Semaphore(0);
+        Runnable wake = readable::release;
+        log.onReadable(wake);
+        try {
+            log.requestSync();
+            var _ = addOperations(follower, last);
+            while (sequence < last) {
+                if (!readable.tryAcquire(LOG_NANOS_MAX, TimeUnit.NANOSECONDS)) {
+                    throw new IOException("the log does not have the last operations of shard " + index);
+                }
+                var _ = addOperations(follower, last);
+            }
+        } finally {
+            log.removeOnReadable(wake);
+        }
+    }
+
+    /** Adds the operations of the shard that the log has, up to a sequence; returns their size. */
+    private long addOperations(LogFollower follower, long last) throws IOException {
+        long bytes = 0;
+        LogPosition end = log.readableEnd();
+        while (sequence < last && follower.next(end)) {
+            if (follower.shard() != index || follower.sequence() <= sequence) {
+                continue;
+            }
+            sequence = follower.sequence();
+            time = Math.max(time, follower.time());
+            long operation = follower.operation();
+            byte type = EncodedOperation.type(operation);
+            // These are about this group.
+            if (!OperationType.isOfRecords(type) && !OperationType.isOfMoves(type)) {
+                add(sequence, operation, EncodedOperation.length(operation));
+                bytes += EncodedOperation.length(operation);
+            }
+        }
+        return bytes;
+    }
+
+    private void add(long frameSequence, long content, int length) throws IOException {
+        MoveFrames.putHeader(header.address(), length, frameSequence, time);
+        add(header.address(), MoveFrames.HEADER_BYTES);
+        add(content, length);
+    }
+
+    private void add(long address, int length) throws IOException {
+        for (int done = 0; done < length; ) {
+            if (filled == ShardWriter.PIECE_BYTES_MAX) {
+                send(Arrivals.THEN_NOTHING);
+            }
+            int part = Math.min(length - done, ShardWriter.PIECE_BYTES_MAX - filled);
+            Memory.copy(address + done, piece.address() + filled, part);
+            filled += part;
+            done += part;
+        }
+    }
+
+    private void send(int then) throws IOException {
+        step = target.ask(Arrivals.PIECE, out -> {
+                    out.writeInt(index);
+                    out.writeLong(step);
+                    out.writeByte(then);
+                    out.writeLong(sequence);
+                    out.write(Memory.toArray(piece.address(), filled));
+                })
+                .readLong();
+        filled = 0;
+    }
+}

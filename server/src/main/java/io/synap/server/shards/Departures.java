@@ -1,0 +1,152 @@
+package io.synap.server.shards;
+
+import io.synap.protocol.Slots;
+import io.synap.protocol.state.Placement;
+import io.synap.protocol.state.Placement.State;
+import io.synap.replication.log.OperationLog;
+import io.synap.server.node.Node;
+import io.synap.server.shards.GroupClient.Body;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Lets one shard after the other leave this group, on its leader. Thread-safe. */
+final class Departures {
+
+    static final String MOVE = "move shard";
+
+    /** The answer to {@link #MOVE} while the shard is still here. */
+    static final long UNDER_WAY = -1;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Departures.class);
+    private static final long ANSWER_SECONDS_MAX = 2;
+
+    private record Attempt(int shard, int to, Future<?> end) {}
+
+    private final Node node;
+    private final OperationLog log;
+    private final ShardWriter writer;
+    private final GroupClients clients;
+    private final ExecutorService threads;
+
+    /** Guarded by this. */
+    private @Nullable Attempt attempt;
+
+    /** The last one that was logged. */
+    private volatile String failure = "";
+
+    Departures(OperationLog log, ShardWriter writer, GroupClients clients, ExecutorService threads) {
+        this.node = clients.node();
+        this.log = log;
+        this.writer = writer;
+        this.clients = clients;
+        this.threads = threads;
+    }
+
+    /** Starts a move unless it runs, and waits a moment for its end. Answers how often the shard has moved, if that group has it. */
+    Body move(DataInputStream in) throws IOException, InterruptedException {
+        int shard = in.readInt();
+        int to = in.readInt();
+        Attempt started = start(shard, to);
+        try {
+            if (started != null) {
+                var _ = started.end().get(ANSWER_SECONDS_MAX, TimeUnit.SECONDS);
+            }
+        } catch (TimeoutException notYet) {
+            return out -> out.writeLong(UNDER_WAY);
+        } catch (ExecutionException failed) {
+            forget(started);
+            throw failed.getCause() instanceof IOException known ? known : new IOException(failed.getCause());
+        }
+        Placement placed = node.engine().shard(shard).placement();
+        if (placed.state() != State.AWAY || placed.group() != to) {
+            forget(started);
+            throw new IOException("group " + node.groups().self() + " does not have shard " + shard);
+        }
+        return out -> out.writeLong(placed.moves());
+    }
+
+    private synchronized void forget(@Nullable Attempt ended) {
+        if (Objects.equals(attempt, ended)) {
+            attempt = null;
+        }
+    }
+
+    /** Returns null if the shard is not here. */
+    private synchronized @Nullable Attempt start(int shard, int to) throws IOException {
+        Placement present = node.engine().shard(shard).placement();
+        if (present.state() == State.AWAY || present.state() == State.ARRIVING) {
+            return null;
+        }
+        Attempt last = attempt;
+        // Who has asked for a move that has failed meanwhile is told why.
+        if (last != null
+                && last.shard() == shard
+                && last.to() == to
+                && last.end().state() != Future.State.SUCCESS) {
+            return last;
+        }
+        if (last != null && !last.end().isDone()) {
+            throw new RefusedException("shard " + last.shard() + " is moving to group " + last.to() + "; retry later");
+        }
+        if (present.state() == State.LEAVING && present.group() != to) {
+            throw new RefusedException("shard " + shard + " is moving to group " + present.group());
+        }
+        if (!clients.list().others().contains(to)) {
+            throw new IOException("group " + node.groups().self() + " knows no other group " + to);
+        }
+        return submit(shard, to);
+    }
+
+    private Attempt submit(int shard, int to) {
+        Attempt next = new Attempt(shard, to, threads.submit(() -> run(shard, to)));
+        attempt = next;
+        return next;
+    }
+
+    private boolean run(int shard, int to) throws IOException, InterruptedException {
+        try (GroupClient target = clients.of(to)) {
+            new Departure(node, log, writer, target, shard, to).run();
+            failure = "";
+            return true;
+        } catch (IOException | RuntimeException failed) {
+            if (!failure.equals(failed.toString())) {
+                failure = failed.toString();
+                LOG.warn("shard {} has not moved to group {}: {}", shard, to, failed.getMessage());
+                LOG.debug("a move has failed", failed);
+            }
+            throw failed;
+        }
+    }
+
+    /** Continues with a shard that is leaving, if nothing else moves. */
+    synchronized void resume() {
+        Attempt last = attempt;
+        if (last != null && !last.end().isDone()) {
+            return;
+        }
+        // The next one in turn, because the group of the last one can be away for long.
+        for (int i = 1; i <= Slots.SHARDS; i++) {
+            int shard = (i + (last == null ? 0 : last.shard())) % Slots.SHARDS;
+            Placement present = node.engine().shard(shard).placement();
+            if (present.state() == State.LEAVING) {
+                var _ = submit(shard, present.group());
+                return;
+            }
+        }
+    }
+
+    /** The shard that is copied to another group; bit i is shard i. */
+    synchronized long moving() {
+        Attempt last = attempt;
+        return last == null || last.end().isDone() ? 0 : 1L << last.shard();
+    }
+}

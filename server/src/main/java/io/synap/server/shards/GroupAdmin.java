@@ -1,0 +1,141 @@
+package io.synap.server.shards;
+
+import io.synap.protocol.Slots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.replication.consensus.Member;
+import io.synap.server.node.Groups;
+import io.synap.server.shards.GroupClient.Body;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What administrators see of the groups of a cluster, and what they can change, on any member. Thread-safe; its methods wait. */
+public final class GroupAdmin {
+
+    /**
+     * A group.
+     *
+     * @param shards those that it has; bit i is shard i
+     * @param state null if its leader does not answer
+     */
+    public record Shown(
+            int number,
+            List<Member> members,
+            long shards,
+            @Nullable GroupState state) {}
+
+    private static final Logger LOG = LoggerFactory.getLogger(GroupAdmin.class);
+    private static final Pattern MEMBER = Pattern.compile("[\\w.-]{1,64}@[^\\s,@]{1,255}:\\d{1,5}");
+    private static final int MEMBERS_MAX = 16;
+    private static final Duration STATE_PATIENCE = Duration.ofSeconds(2);
+
+    /** Longer than an election takes. */
+    private static final long FAILING_NANOS_MAX = TimeUnit.SECONDS.toNanos(20);
+
+    private static final long AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private final GroupClients clients;
+    private final Groups groups;
+
+    public GroupAdmin(GroupClients clients) {
+        this.clients = clients;
+        this.groups = clients.node().groups();
+    }
+
+    /** Asks the leaders of all groups at the same time. */
+    public List<Shown> list() {
+        GroupList list = clients.list();
+        Set<Integer> numbers = new TreeSet<>(list.others());
+        numbers.add(list.self());
+        Map<Integer, GroupState> states = new ConcurrentHashMap<>();
+        try (ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor()) {
+            numbers.forEach(group -> asking.execute(() -> ask(group, states)));
+        }
+        states.forEach((group, state) -> state.moves().forEach((shard, moves) -> groups.serves(group, shard, moves)));
+        return numbers.stream()
+                .map(group -> {
+                    GroupState state = states.get(group);
+                    List<Member> members = state == null ? clients.members(group) : state.members();
+                    return new Shown(group, members, groups.shardsOf(group), state);
+                })
+                .toList();
+    }
+
+    private void ask(int group, Map<Integer, GroupState> states) {
+        try (GroupClient client = clients.of(group, STATE_PATIENCE)) {
+            states.put(group, GroupState.read(client.ask(GroupState.QUESTION, Body.NONE)));
+        } catch (IOException away) {
+            LOG.debug("group {} does not answer", group, away);
+        }
+    }
+
+    /**
+     * Makes a cluster without data a further group, and returns its number.
+     *
+     * @param members some or all of its members, as in cluster.nodes and separated by commas
+     */
+    public int add(String members) throws IOException {
+        List<String> each = List.of(members.split(",", -1));
+        if (each.size() > MEMBERS_MAX || !each.stream().allMatch(MEMBER.asMatchPredicate())) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "members are written as in cluster.nodes, such as m1@db4:15700,m2@db5:15700");
+        }
+        try (GroupClient first = clients.of(Groups.FIRST)) {
+            return first.ask(GroupChanges.ADD, out -> out.writeUTF(members)).readInt();
+        }
+    }
+
+    /** Removes a group that has no shards. */
+    public boolean remove(int group) throws IOException {
+        try (GroupClient first = clients.of(Groups.FIRST)) {
+            var _ = first.ask(GroupChanges.REMOVE, out -> out.writeInt(group));
+            return true;
+        }
+    }
+
+    /** Moves a shard, also while leaders change; returns false if the group has it already. */
+    public boolean move(int shard, int to) throws IOException {
+        if (shard < 0 || shard >= Slots.SHARDS) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the shards are 0 to " + (Slots.SHARDS - 1));
+        }
+        if (clients.members(to).isEmpty()) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the cluster has no group " + to);
+        }
+        boolean moves = groups.owner(shard) != to;
+        long heard = System.nanoTime();
+        for (int owner = groups.owner(shard); owner != to; owner = groups.owner(shard)) {
+            try (GroupClient client = clients.of(owner)) {
+                long count = client.ask(Departures.MOVE, out -> {
+                            out.writeInt(shard);
+                            out.writeInt(to);
+                        })
+                        .readLong();
+                heard = System.nanoTime();
+                if (count != Departures.UNDER_WAY) {
+                    groups.serves(to, shard, count);
+                    break;
+                }
+            } catch (IOException failed) {
+                if (failed instanceof RefusedException || System.nanoTime() - heard > FAILING_NANOS_MAX) {
+                    throw failed;
+                }
+                LockSupport.parkNanos(AGAIN_NANOS);
+            }
+        }
+        return moves;
+    }
+}

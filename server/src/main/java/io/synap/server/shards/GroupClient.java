@@ -1,0 +1,126 @@
+package io.synap.server.shards;
+
+import io.synap.replication.consensus.Group;
+import io.synap.replication.consensus.GroupLink;
+import io.synap.replication.consensus.Member;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.Closeable;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks the leader of a group, and looks for it again after a failure. Confined to one thread, which waits for the answers.
+ *
+ * <p>A question has the text of the cluster, its kind, and a body. An answer has a status, and a body or a reason.
+ */
+public final class GroupClient implements Closeable {
+
+    /** Writes the body of a question or of an answer. */
+    @FunctionalInterface
+    public interface Body {
+        Body NONE = out -> {};
+
+        void writeTo(DataOutputStream out) throws IOException;
+    }
+
+    static final int ANSWERED = 0;
+    static final int FAILED = 1;
+    static final int REFUSED = 2;
+
+    private final Group own;
+    private final Supplier<List<Member>> members;
+    private final Supplier<String> cluster;
+    private final Duration patience;
+    private @Nullable GroupLink link;
+
+    /**
+     * @param own the group of this node, whose certificates are used
+     * @param members those that are asked for their leader
+     */
+    GroupClient(Group own, Supplier<List<Member>> members, Supplier<String> cluster, Duration patience) {
+        this.own = own;
+        this.members = members;
+        this.cluster = cluster;
+        this.patience = patience;
+    }
+
+    /**
+     * Returns the body of the answer.
+     *
+     * @throws IOException a {@link RefusedException}, or another one if the outcome is not known
+     */
+    public DataInputStream ask(String kind, Body body) throws IOException {
+        byte[] question = bytes(out -> {
+            out.writeUTF(cluster.get());
+            out.writeUTF(kind);
+            body.writeTo(out);
+        });
+        try {
+            DataInputStream answer = input(link().ask(question));
+            return switch (answer.readByte()) {
+                case ANSWERED -> answer;
+                case REFUSED -> throw new RefusedException(answer.readUTF());
+                default -> throw new IOException(answer.readUTF());
+            };
+        } catch (IOException failed) {
+            close();
+            throw failed;
+        }
+    }
+
+    static byte[] bytes(Body body) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        body.writeTo(new DataOutputStream(bytes));
+        return bytes.toByteArray();
+    }
+
+    static DataInputStream input(ByteBuffer buffer) {
+        byte[] bytes = new byte[buffer.remaining()];
+        buffer.get(bytes);
+        return new DataInputStream(new ByteArrayInputStream(bytes));
+    }
+
+    private GroupLink link() throws IOException {
+        GroupLink open = link;
+        if (open == null) {
+            open = connect(members.get());
+            link = open;
+        }
+        return open;
+    }
+
+    private GroupLink connect(List<Member> known) throws IOException {
+        Group group = own.other(known);
+        IOException missing = new IOException("the group of " + GroupList.print(known)
+                + " has no leader, or does not answer; names and addresses are those of its cluster.nodes");
+        for (Member each : known) {
+            try {
+                String leader =
+                        group.find(each) == Group.Stage.EXISTS ? group.status().leader() : "";
+                if (!leader.isEmpty()) {
+                    return group.link(leader, patience);
+                }
+            } catch (IOException | IllegalArgumentException away) { // the latter if it is no member any more
+                missing.addSuppressed(away);
+            }
+        }
+        throw missing;
+    }
+
+    /** Ends the connection; the next question opens another one. */
+    @Override
+    public void close() throws IOException {
+        GroupLink open = link;
+        link = null;
+        if (open != null) {
+            open.close();
+        }
+    }
+}

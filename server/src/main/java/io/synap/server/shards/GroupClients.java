@@ -1,0 +1,33 @@
+package io.synap.server.shards;
+
+import io.synap.replication.consensus.Group;
+import io.synap.replication.consensus.Member;
+import io.synap.server.node.Node;
+import java.time.Duration;
+import java.util.List;
+
+/** Opens clients for the groups of the cluster, the own one included. Thread-safe. */
+public record GroupClients(Node node, Group own) {
+
+    /** For most questions. Some wait until a majority has agreed, or until a shard is loaded. */
+    static final Duration PATIENCE = Duration.ofSeconds(15);
+
+    /** A client for the leader of a group. The caller closes it. */
+    public GroupClient of(int group, Duration patience) {
+        return new GroupClient(own, () -> members(group), () -> list().cluster(), patience);
+    }
+
+    GroupClient of(int group) {
+        return of(group, PATIENCE);
+    }
+
+    GroupList list() {
+        return GroupList.of(node.records());
+    }
+
+    /** The members of a group; none if there is no such group. */
+    List<Member> members(int group) {
+        GroupList list = list();
+        return group == list.self() ? own.others("") : list.members().getOrDefault(group, List.of());
+    }
+}

@@ -1,0 +1,245 @@
+package io.synap.server.shards;
+
+import io.synap.engine.Shard;
+import io.synap.protocol.Slots;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.state.Placement;
+import io.synap.protocol.state.Placement.State;
+import io.synap.replication.consensus.Group;
+import io.synap.replication.consensus.Member;
+import io.synap.replication.log.OperationLog;
+import io.synap.server.node.Groups;
+import io.synap.server.node.Leadership.Server;
+import io.synap.server.node.Node;
+import io.synap.server.node.Role;
+import io.synap.server.shards.GroupClient.Body;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What a member does for the other groups of its cluster: it watches them, and answers their questions if it leads. Thread-safe. */
+public final class GroupOffice implements AutoCloseable {
+
+    /** Answers one kind of question on the leader, on a thread that can wait. */
+    @FunctionalInterface
+    public interface Handler {
+        /** @throws IOException a {@link RefusedException} if there is no use in asking again */
+        Body answer(DataInputStream question) throws IOException, InterruptedException;
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(GroupOffice.class);
+    private static final int QUESTIONS_MAX = 64;
+    private static final long CLOSE_SECONDS_MAX = 30;
+
+    private final Node node;
+    private final GroupClients clients;
+    private final Arrivals arrivals;
+    private final Departures departures;
+    private final GroupChanges changes;
+    private final Map<String, Handler> handlers = new ConcurrentHashMap<>();
+    private final Semaphore questions = new Semaphore(QUESTIONS_MAX);
+
+    /** Platform threads, because the copy of a shard keeps one busy. */
+    private final ExecutorService threads = Executors.newCachedThreadPool(
+            Thread.ofPlatform().name("synap-groups-", 0).daemon().factory());
+
+    /** By the number of the group. Confined to the thread that runs. */
+    private final Map<Integer, Future<?>> watches = new HashMap<>();
+
+    /** Released when the list of groups has changed. */
+    private final Semaphore changed = new Semaphore(0);
+
+    /** @param log this member's own log of what was agreed on */
+    public GroupOffice(Node node, Group group, OperationLog log) {
+        this.node = node;
+        this.clients = new GroupClients(node, group);
+        ShardWriter writer = new ShardWriter(node);
+        this.arrivals = new Arrivals(node, writer);
+        this.departures = new Departures(log, writer, clients, threads);
+        this.changes = new GroupChanges(clients, writer);
+        on(GroupState.QUESTION, question -> this::describe);
+        on(Arrivals.BEGIN, arrivals::begin);
+        on(Arrivals.PIECE, arrivals::piece);
+        on(Departures.MOVE, departures::move);
+        on(GroupChanges.ADD, changes::add);
+        on(GroupChanges.JOIN, changes::join);
+        on(GroupChanges.REMOVE, changes::remove);
+    }
+
+    /** Sets who answers one kind of question. */
+    public void on(String kind, Handler handler) {
+        handlers.put(kind, handler);
+    }
+
+    public GroupClients clients() {
+        return clients;
+    }
+
+    public void start() {
+        node.records().onChange(name -> {
+            if (name.equals(GroupList.RECORD)) {
+                readList();
+            }
+        });
+        readList();
+        threads.execute(this::run);
+    }
+
+    private synchronized void readList() {
+        GroupList list = clients.list();
+        node.groups().are(list.self(), list.others());
+        changed.release();
+    }
+
+    private void run() {
+        try {
+            while (true) {
+                List<Integer> others = node.groups().others();
+                watches.values().removeIf(Future::isDone);
+                for (int group : others) {
+                    watches.computeIfAbsent(
+                            group, same -> threads.submit(new GroupWatch(clients, changes, group)::run));
+                }
+                if (node.role() == Role.PRIMARY) {
+                    continueMoves();
+                }
+                long millis = others.isEmpty() ? Long.MAX_VALUE : GroupWatch.INTERVAL_MILLIS;
+                var _ = changed.tryAcquire(millis, TimeUnit.MILLISECONDS);
+            }
+        } catch (InterruptedException | RejectedExecutionException stopping) {
+            LOG.debug("the other groups are not watched any more", stopping);
+        }
+    }
+
+    private void continueMoves() throws InterruptedException {
+        try {
+            departures.resume();
+            arrivals.removeAbandoned();
+        } catch (IOException notNow) {
+            LOG.warn("an incomplete copy of a shard cannot be removed now: {}", notNow.getMessage());
+        }
+    }
+
+    private void describe(DataOutputStream out) throws IOException {
+        NavigableMap<Integer, Long> moves = new TreeMap<>();
+        long leaving = departures.moving();
+        long keys = 0;
+        for (int index = 0; index < Slots.SHARDS; index++) {
+            Shard shard = node.engine().shard(index);
+            Placement placement = shard.placement();
+            boolean leaves = placement.state() == State.LEAVING;
+            if (leaves || placement.state() == State.SERVED) {
+                moves.put(index, placement.moves() - (leaves ? 1 : 0));
+                leaving |= leaves ? 1L << index : 0;
+                keys += shard.keyCount();
+            }
+        }
+        Server leader = Objects.requireNonNull(node.leadership()).leader();
+        if (leader == null) {
+            throw new IOException("the group has no leader");
+        }
+        GroupList list = clients.list();
+        List<Member> members = clients.members(list.self());
+        new GroupState(
+                        leader,
+                        members,
+                        node.time().told(),
+                        moves,
+                        leaving,
+                        keys,
+                        node.engine().usedBytes())
+                .writeTo(out);
+        out.writeUTF(list.print());
+    }
+
+    /** Answers a question of a {@link GroupClient}. It does not wait. */
+    public CompletableFuture<byte[]> answer(ByteBuffer question) {
+        if (!questions.tryAcquire()) {
+            return CompletableFuture.failedFuture(new IOException("other groups have too many open questions"));
+        }
+        DataInputStream in = GroupClient.input(question);
+        try {
+            return CompletableFuture.supplyAsync(() -> answer(in), threads)
+                    .whenComplete((answer, failed) -> questions.release());
+        } catch (RejectedExecutionException stopping) {
+            return CompletableFuture.failedFuture(stopping);
+        }
+    }
+
+    private byte[] answer(DataInputStream in) {
+        try {
+            Body answer = handler(in.readUTF(), in.readUTF()).answer(in);
+            return GroupClient.bytes(out -> {
+                out.writeByte(GroupClient.ANSWERED);
+                answer.writeTo(out);
+            });
+        } catch (IOException | SynapException failed) {
+            return failure(failed instanceof RefusedException ? GroupClient.REFUSED : GroupClient.FAILED, failed);
+        } catch (InterruptedException stopping) {
+            return failure(GroupClient.FAILED, new IOException("the server is stopping"));
+        } catch (RuntimeException failed) {
+            LOG.error("a question of another group has failed", failed);
+            return failure(GroupClient.FAILED, failed);
+        }
+    }
+
+    private Handler handler(String cluster, String kind) throws IOException {
+        Handler handler = handlers.get(kind);
+        if (handler == null) {
+            throw new RefusedException("the version of this group does not know the question '" + kind + "'");
+        }
+        if (node.role() != Role.PRIMARY) {
+            throw new IOException("this server does not lead its group");
+        }
+        // A member of the first group can ask before it knows that the cluster has got a text.
+        boolean isOwn = cluster.isEmpty() && node.groups().self() == Groups.FIRST;
+        if (!isOwn
+                && !kind.equals(GroupChanges.JOIN)
+                && !cluster.equals(clients.list().cluster())) {
+            throw new RefusedException("the servers at these addresses belong to another cluster");
+        }
+        return handler;
+    }
+
+    private static byte[] failure(int status, Exception reason) {
+        try {
+            return GroupClient.bytes(out -> {
+                out.writeByte(status);
+                out.writeUTF(String.valueOf(reason.getMessage()));
+            });
+        } catch (IOException tooLong) {
+            throw new UncheckedIOException(tooLong);
+        }
+    }
+
+    /** Returns when no thread uses the node any more. */
+    @Override
+    public void close() {
+        threads.shutdownNow();
+        try {
+            if (!threads.awaitTermination(CLOSE_SECONDS_MAX, TimeUnit.SECONDS)) {
+                LOG.error("the work for other groups has not ended after {} s", CLOSE_SECONDS_MAX);
+            }
+        } catch (InterruptedException hurried) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

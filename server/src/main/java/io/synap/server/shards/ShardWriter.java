@@ -1,0 +1,125 @@
+package io.synap.server.shards;
+
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.state.Placement;
+import io.synap.server.node.Access;
+import io.synap.server.node.Node;
+import io.synap.server.node.Records;
+import io.synap.server.node.Role;
+import java.io.IOException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Executes the operations of moves on the leader, and waits until the group has agreed on them. Thread-safe; not for event loops. */
+final class ShardWriter {
+
+    /** Decides under the locks what is executed. */
+    @FunctionalInterface
+    interface Change {
+        /** @throws IOException if the state does not allow it */
+        void make(Operations operations) throws IOException;
+    }
+
+    /** Executes an operation on a shard that is locked. */
+    @FunctionalInterface
+    interface Operations {
+        void execute(int shard, SystemOperation operation);
+    }
+
+    /** The most that one change logs. */
+    static final int PIECE_BYTES_MAX = 512 << 10;
+
+    private static final int OVERHEAD_BYTES = 8 << 10;
+    private static final long AGREE_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final long CHECK_MILLIS = 100;
+
+    private final Node node;
+    private final Object agreed = new Object();
+
+    /** Guarded by this. */
+    private final Access access;
+
+    ShardWriter(Node node) {
+        this.node = node;
+        this.access = node.newAccess();
+        node.onSynced(position -> {
+            synchronized (agreed) {
+                agreed.notifyAll();
+            }
+        });
+    }
+
+    /**
+     * Returns when a majority has what the change has executed, and what it has read.
+     *
+     * @param shards those that are locked meanwhile; bit i is shard i
+     * @throws IOException also if this node does not lead, or not any more
+     */
+    void change(long shards, Change change) throws IOException, InterruptedException {
+        try {
+            await(execute(shards, change));
+        } catch (SynapException refused) {
+            throw new IOException(refused.getMessage(), refused);
+        }
+    }
+
+    void place(int shard, Placement from, Placement to) throws IOException, InterruptedException {
+        change(1L << shard, operations -> {
+            if (!node.engine().shard(shard).placement().equals(from)) {
+                throw new IOException("shard " + shard + " has moved meanwhile");
+            }
+            operations.execute(shard, new SystemOperation.Place(to));
+        });
+    }
+
+    private synchronized long execute(long shards, Change change) throws IOException, InterruptedException {
+        access.tick();
+        access.ensureServing();
+        access.awaitLogSpace(PIECE_BYTES_MAX + OVERHEAD_BYTES);
+        access.lockAny(shards);
+        try {
+            change.make((shard, operation) -> {
+                long encoded = access.scratch(OperationCodec.encodedLengthMax(operation));
+                var _ = OperationCodec.encode(operation, encoded);
+                access.move(shard, encoded);
+            });
+        } finally {
+            access.unlock(shards);
+            access.endBatch();
+        }
+        return access.takeAwaited();
+    }
+
+    private void await(long position) throws IOException, InterruptedException {
+        long deadline = System.nanoTime() + AGREE_NANOS_MAX;
+        synchronized (agreed) {
+            while (position > node.synced()) {
+                if (node.role() != Role.PRIMARY || System.nanoTime() - deadline > 0) {
+                    throw new IOException(
+                            "the members of group " + node.groups().self() + " have not agreed");
+                }
+                agreed.wait(CHECK_MILLIS);
+            }
+        }
+        // A leader that has handed over lets everyone go who waits, although its successor can have written by then.
+        if (node.role() != Role.PRIMARY) {
+            throw new IOException("this server does not lead any more");
+        }
+    }
+
+    /** Replaces the list of groups. */
+    void keep(GroupList list) throws IOException, InterruptedException {
+        try {
+            var _ = node.records()
+                    .put(GroupList.RECORD, Bytes.utf8(list.print()), Records.ANY_VERSION)
+                    .toCompletableFuture()
+                    .get(AGREE_NANOS_MAX, TimeUnit.NANOSECONDS);
+        } catch (ExecutionException | TimeoutException | SynapException failed) {
+            throw new IOException("the list of groups cannot be changed now", failed);
+        }
+    }
+}

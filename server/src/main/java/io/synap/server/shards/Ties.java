@@ -1,0 +1,72 @@
+package io.synap.server.shards;
+
+import io.synap.engine.Engine;
+import io.synap.engine.Shard;
+import io.synap.engine.topic.TopicSpace;
+import io.synap.protocol.Partitions;
+import io.synap.protocol.Slots;
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.node.Access;
+import io.synap.server.value.NativeText;
+import java.util.Objects;
+
+/**
+ * What keeps a shard in its group: a topic, its partitions and its exclusive groups change together, which only one group can do.
+ * Stateless.
+ */
+final class Ties {
+
+    private Ties() {}
+
+    /** @throws RefusedException if the shard has a part of something whose other parts are in other shards */
+    static void ensureNone(Access access, int moved) throws RefusedException {
+        for (int index = 0; index < Slots.SHARDS; index++) {
+            Shard shard = access.openAt(index);
+            try {
+                check(shard, moved);
+            } finally {
+                access.close();
+            }
+        }
+    }
+
+    /** As {@link #ensureNone}, while all shards are locked. */
+    static void ensureNoneLocked(Engine engine, int moved) throws RefusedException {
+        for (int index = 0; index < Slots.SHARDS; index++) {
+            check(engine.shard(index), moved);
+        }
+    }
+
+    private static void check(Shard shard, int moved) throws RefusedException {
+        TopicSpace space = shard.topics();
+        NativeText name = new NativeText();
+        for (Bytes each : space.topicNames(null, Integer.MAX_VALUE)) {
+            byte[] topic = each.toArray();
+            int partitions = Objects.requireNonNull(space.topic(name.set(topic).address(), name.length()))
+                    .partitions();
+            long shards = 1L << shard.index();
+            for (int partition = 0; partition < partitions; partition++) {
+                name.set(Partitions.roomOf(topic, partition));
+                shards |= 1L << Slots.shardOf(name.address(), name.length());
+            }
+            check(shards, moved, "the topic '" + each + "'");
+        }
+        for (Bytes each : space.groupNames(null, Integer.MAX_VALUE)) {
+            Bytes source = Objects.requireNonNull(
+                            space.group(name.set(each.toArray()).address(), name.length()))
+                    .sourceName();
+            check(
+                    1L << shard.index() | 1L << Slots.shardOf(source.toArray()),
+                    moved,
+                    "the consumer group '" + each + "'");
+        }
+    }
+
+    private static void check(long shards, int moved, String what) throws RefusedException {
+        if ((shards & 1L << moved) != 0 && shards != 1L << moved) {
+            throw new RefusedException("shard " + moved + " cannot move, because " + what
+                    + " also uses other shards; a topic and its groups stay in one shard if their names have the same"
+                    + " part in braces, such as {orders}");
+        }
+    }
+}
