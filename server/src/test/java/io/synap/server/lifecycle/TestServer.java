@@ -27,6 +27,10 @@ public final class TestServer {
         return start(config, Clock.systemUTC());
     }
 
+    public static Node node(SynapServer server) {
+        return server.storage().node();
+    }
+
     static SynapServer start(SynapConfig config, Clock clock) throws IOException {
         return start(LoadedConfig.of(config), clock, List.of(), TracingWiring.start(System.getenv()));
     }

@@ -1,0 +1,216 @@
+package io.synap.server.shards;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.protocol.Slots;
+import io.synap.server.Eventually;
+import io.synap.server.process.RespClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What clients see of a shard that moves. Each test uses a shard of its own, by the part in braces. */
+@Timeout(120)
+class MovedShardTest {
+
+    private static TwoGroups groups;
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws IOException {
+        groups = new TwoGroups(folder);
+        String add = "{\"nodes\":\"" + groups.member(2) + "\"}";
+        groups.call(2, "SET", "forgotten", "1");
+        assertThat(groups.post(1, "/cluster/add-group", add)).startsWith("409").contains("have data");
+        groups.call(2, "DEL", "forgotten");
+        groups.join();
+        assertThat(groups.post(2, "/cluster/add-group", add)).isEqualTo("200 {\"group\":2}");
+    }
+
+    @AfterAll
+    static void stop() {
+        groups.close();
+    }
+
+    private static String moved(String key, int to) {
+        return "MOVED " + groups.call(1, "CLUSTER", "KEYSLOT", key) + " 127.0.0.1:"
+                + groups.server(to).respPort();
+    }
+
+    @Test
+    void everyKindOfDataMovesAndReturns() {
+        String large = "x".repeat(3 * ShardWriter.PIECE_BYTES_MAX);
+        groups.call(1, "SET", "{a}key", "value", "EX", "1000");
+        groups.call(1, "SET", "{a}large", large);
+        groups.call(1, "QCREATE", "{a}jobs");
+        groups.call(1, "QPUBLISH", "{a}jobs", "first");
+        groups.call(1, "XADD", "{a}room", "5-1", "field", "value");
+        groups.call(1, "XGROUP", "CREATE", "{a}room", "readers", "0");
+        groups.call(1, "XREADGROUP", "GROUP", "readers", "one", "STREAMS", "{a}room", ">");
+        String receipt = (String) ((List<?>) ((List<?>)
+                                Objects.requireNonNull(groups.call(1, "QRECEIVE", "{a}jobs", "worker", "COUNT", "1")))
+                        .getFirst())
+                .getFirst();
+
+        groups.move("{a}", 2);
+
+        assertThat(groups.call(1, "GET", "{a}key")).isEqualTo(moved("{a}key", 2));
+        assertThat(groups.node(1).engine().shard(TwoGroups.shardOf("a")).keyCount())
+                .isZero();
+        assertThat(groups.call(2, "GET", "{a}large")).isEqualTo(large);
+        assertThat((Long) groups.call(2, "TTL", "{a}key")).isBetween(900L, 1000L);
+        assertThat(groups.call(2, "QACK", "{a}jobs", receipt)).isEqualTo(1L);
+
+        groups.move("{a}", 1);
+
+        assertThat(groups.call(2, "QLEN", "{a}jobs")).isEqualTo(moved("{a}key", 1));
+        assertThat(groups.call(1, "QLEN", "{a}jobs")).isEqualTo(0L);
+        assertThat(groups.call(1, "XACK", "{a}room", "readers", "5-1")).isEqualTo(1L);
+        assertThat(groups.call(1, "GET", "{a}key")).isEqualTo("value");
+    }
+
+    @Test
+    void noWriteIsLostOrRefusedWhileTheShardMoves() throws Exception {
+        AtomicBoolean over = new AtomicBoolean();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            Future<Long> resp = threads.submit(() -> {
+                long count = 0;
+                for (int group = 1; !over.get(); ) {
+                    Object reply = groups.call(group, "INCR", "{b}resp");
+                    if (reply instanceof String error && error.startsWith("MOVED")) {
+                        group = 3 - group;
+                    } else {
+                        assertThat(reply).isEqualTo(++count);
+                    }
+                }
+                return count;
+            });
+            Future<Long> http = threads.submit(() -> {
+                long count = 0;
+                while (!over.get()) {
+                    String command = "{\"command\":\"kv.incr\",\"payload\":{\"key\":\"{b}http\"}}";
+                    assertThat(groups.post(1 + (int) (count % 2), "/command", command))
+                            .contains("\"value\":" + ++count + ",");
+                }
+                return count;
+            });
+            try {
+                for (int i = 0; i < 6; i++) {
+                    groups.move("{b}", 2 - i % 2);
+                }
+            } finally {
+                over.set(true);
+            }
+            assertThat(resp.get()).isPositive().hasToString((String) groups.call(1, "GET", "{b}resp"));
+            assertThat(http.get()).isPositive().hasToString((String) groups.call(1, "GET", "{b}http"));
+        }
+    }
+
+    @Test
+    void repeatedRequestOfASessionIsNotExecutedInTheOtherGroup() {
+        String command = "{\"command\":\"kv.incr\",\"session\":\"0123456789abcdef0123456789abcdef\",\"number\":1,"
+                + "\"payload\":{\"key\":\"{c}count\"}}";
+        assertThat(groups.post(1, "/command", command)).contains("\"value\":1,");
+        groups.move("{c}", 2);
+        assertThat(groups.post(1, "/command", command)).contains("\"value\":1,");
+        assertThat(groups.call(2, "GET", "{c}count")).isEqualTo("1");
+    }
+
+    @Test
+    void commandOnKeysOfTwoGroupsChangesNothing() {
+        groups.call(1, "MSET", "{d}key", "1", "{e}key", "2");
+        groups.move("{d}", 2);
+
+        for (int group = 1; group <= 2; group++) {
+            assertThat(groups.call(group, "DEL", "{e}key", "{d}key")).asString().startsWith("CROSSSLOT");
+            assertThat(groups.call(group, "RENAME", "{d}key", "{e}key"))
+                    .asString()
+                    .startsWith("CROSSSLOT");
+            for (String name : List.of("kv.mdel", "kv.mget")) {
+                String command = "{\"command\":\"" + name + "\",\"payload\":{\"keys\":[\"{e}key\",\"{d}key\"]}}";
+                assertThat(groups.post(group, "/command", command)).contains("CROSS_SLOT");
+            }
+        }
+        assertThat(groups.call(1, "GET", "{e}key")).isEqualTo("2");
+        assertThat(groups.call(2, "MGET", "{d}key", "{d}other")).isEqualTo(Arrays.asList("1", null));
+    }
+
+    @Test
+    void waitingClientsFollowTheQueue() throws Exception {
+        int shard = TwoGroups.shardOf("f");
+        groups.call(1, "QCREATE", "{f}jobs");
+        try (RespClient resp = groups.connect(1);
+                ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            resp.send("QRECEIVE", "{f}jobs", "worker", "BLOCK", "0");
+            resp.flush();
+            Future<String> http = threads.submit(() -> groups.post(
+                    1,
+                    "/command",
+                    "{\"command\":\"queue.receive\",\"payload\":{\"queue\":\"{f}jobs\",\"wait_ms\":20000}}"));
+            Eventually.until(() -> groups.node(1).waiters().count(shard) == 2);
+
+            groups.move("{f}", 2);
+
+            assertThat(resp.receive())
+                    .asString()
+                    .contains("MOVED", ":" + groups.server(2).respPort());
+            Eventually.until(() -> groups.node(2).waiters().count(shard) == 1);
+            groups.call(2, "QPUBLISH", "{f}jobs", "found");
+            assertThat(http.get()).contains("found");
+        }
+    }
+
+    @Test
+    void topicWhosePartitionsAreInSeveralShardsKeepsThem() {
+        String create = "{\"command\":\"topic.create\",\"payload\":{\"topic\":\"%s\",\"partitions\":2}}";
+        assertThat(groups.post(1, "/command", create.formatted("spread"))).contains("\"success\":true");
+        assertThat(groups.tryMove("spread/1", 2)).startsWith("409").contains("the topic 'spread'");
+
+        assertThat(groups.post(1, "/command", create.formatted("{g}together"))).contains("\"success\":true");
+        groups.move("{g}", 2);
+        assertThat(groups.call(2, "XLEN", "{g}together/1")).isEqualTo(0L);
+        assertThat(groups.post(1, "/command", create.formatted("{g}together"))).contains("TOPIC_EXISTS");
+    }
+
+    @Test
+    void clusterClientsAreToldBothGroups() {
+        groups.move("{h}", 2);
+        int first = Slots.firstSlot(TwoGroups.shardOf("h"));
+        for (int group = 1; group <= 2; group++) {
+            assertThat(groups.call(group, "CLUSTER", "SLOTS"))
+                    .asString()
+                    .contains("[" + first + ", " + (first + 255) + ", [127.0.0.1, "
+                            + groups.server(2).respPort());
+            assertThat(groups.call(group, "CLUSTER", "INFO")).asString().contains("cluster_state:ok", "cluster_size:2");
+        }
+        assertThat(groups.call(1, "CLUSTER", "MYID")).isNotEqualTo(groups.call(2, "CLUSTER", "MYID"));
+    }
+
+    @Test
+    void mistakesOfAdministratorsAreRefused() {
+        groups.move("{i}", 2);
+        assertThat(groups.post(1, "/cluster/remove-group", "{\"group\":2}"))
+                .startsWith("409")
+                .contains("--without 2");
+        assertThat(groups.post(1, "/cluster/remove-group", "{\"group\":1}"))
+                .startsWith("409")
+                .contains("first group");
+        assertThat(groups.post(1, "/cluster/move", "{\"shard\":64,\"group\":2}"))
+                .startsWith("400");
+        assertThat(groups.tryMove("{i}", 3)).startsWith("400").contains("no group 3");
+        assertThat(groups.post(1, "/cluster/add-group", "{\"nodes\":\"db4\"}")).startsWith("400");
+        assertThat(groups.post(1, "/cluster/add-group", "{\"nodes\":\"" + groups.member(1) + "\"}"))
+                .startsWith("409")
+                .contains("first group");
+    }
+}
