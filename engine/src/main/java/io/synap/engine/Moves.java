@@ -11,7 +11,7 @@ import io.synap.engine.image.ItemWriter;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValues;
 import io.synap.engine.memory.PagePool;
-import io.synap.protocol.memory.NativeBuffer;
+import io.synap.engine.memory.Region;
 import io.synap.protocol.operation.BodyReader;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.MoveFrames;
@@ -33,7 +33,7 @@ final class Moves {
     private static final byte[] NO_NAME = {};
     private static final int PLACEMENT_BYTES = 1 + 4 + 8 + 8;
     private static final int PIECES_PER_TIDY = 32;
-    private static final int FRAME_BYTES = 4096;
+    private static final int FRAME_BYTES = 512 << 10;
 
     private final Shard shard;
     private final ImageUnits units;
@@ -153,28 +153,37 @@ final class Moves {
     /** Restores and executes the frames in the pieces. They end with a complete frame, and not within the image. */
     private void load() {
         shard.replacements++;
-        NativeBuffer buffer = new NativeBuffer(FRAME_BYTES);
-        while (!pieces.isEmpty()) {
-            long header = take(buffer, MoveFrames.HEADER_BYTES);
-            int length = MoveFrames.length(header);
-            long sequence = MoveFrames.sequence(header);
-            long time = MoveFrames.time(header);
-            long content = take(buffer, length);
-            if (sequence == MoveFrames.ITEMS) {
-                shard.restoreItems(content, length, true);
-            } else if (length == 0) {
-                shard.restoreEnd(sequence, time);
-            } else {
-                shard.continueAt(sequence - 1, time);
-                shard.replay(sequence, time, content, shard.replayed, ValueSink.NONE);
+        try (Region buffer = Region.map(FRAME_BYTES)) {
+            while (!pieces.isEmpty()) {
+                long header = take(buffer, MoveFrames.HEADER_BYTES);
+                int length = MoveFrames.length(header);
+                long sequence = MoveFrames.sequence(header);
+                long time = MoveFrames.time(header);
+                if (length <= FRAME_BYTES) {
+                    load(take(buffer, length), length, sequence, time);
+                } else {
+                    try (Region large = Region.map(length)) {
+                        load(take(large, length), length, sequence, time);
+                    }
+                }
             }
         }
-        buffer.shrinkTo(FRAME_BYTES);
+    }
+
+    private void load(long content, int length, long sequence, long time) {
+        if (sequence == MoveFrames.ITEMS) {
+            shard.restoreItems(content, length, true);
+        } else if (length == 0) {
+            shard.restoreEnd(sequence, time);
+        } else {
+            shard.continueAt(sequence - 1, time);
+            shard.replay(sequence, time, content, shard.replayed, ValueSink.NONE);
+        }
     }
 
     /** Moves the next bytes of the pieces to the buffer, and returns their address. */
-    private long take(NativeBuffer buffer, int length) {
-        long target = buffer.ensure(length, 0);
+    private long take(Region buffer, int length) {
+        long target = buffer.address();
         for (int done = 0; done < length; ) {
             if (pieces.isEmpty()) {
                 throw new IllegalStateException("the copy of shard " + shard.index() + " ends within a frame");

@@ -46,10 +46,6 @@ public final class Shard {
         void ready(int shard, Family.Kind kind, byte[] name);
     }
 
-    // The most of a shard that a sample has, about.
-    private static final long SAMPLE_KEYS = 4 << 10;
-    private static final long SAMPLE_BYTES = 2 << 20;
-
     private final SpinLock lock = new SpinLock();
     private final int index;
     private final int valueBytesMax;
@@ -427,8 +423,7 @@ public final class Shard {
 
     /** A part that is so small that nobody notices how long its digest takes. */
     public Sample sample(long round) {
-        long parts = Math.max(keyCount() / SAMPLE_KEYS, usedBytes() / SAMPLE_BYTES);
-        return new Sample(keys.table.seed(), Long.SIZE - Long.numberOfLeadingZeros(parts), round);
+        return Sample.of(keys.table.seed(), keyCount(), usedBytes(), round);
     }
 
     /**

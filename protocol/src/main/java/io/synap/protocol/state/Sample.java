@@ -12,6 +12,15 @@ public record Sample(long seed, int bits, long round) {
     /** Everything. */
     public static final Sample ALL = new Sample(0, 0, 0);
 
+    // The most of a shard that a sample has, about.
+    private static final long KEYS = 4 << 10;
+    private static final long BYTES = 2 << 20;
+
+    /** A small part of a shard of this size. */
+    public static Sample of(long seed, long keys, long bytes, long round) {
+        return new Sample(seed, Long.SIZE - Long.numberOfLeadingZeros(Math.max(keys / KEYS, bytes / BYTES)), round);
+    }
+
     /** Numbers belong to the same part in runs of 256, so that a digest reads memory in one place. */
     private static final int RUN_BITS = 8;
 

@@ -53,7 +53,7 @@ final class GroupWatch {
                     answered = true;
                 } catch (IOException | RuntimeException away) {
                     groups.leader(group, null);
-                    if (answered) {
+                    if (answered && !Thread.currentThread().isInterrupted()) {
                         LOG.warn("the leader of group {} does not answer: {}", group, away.getMessage());
                     }
                     answered = false;

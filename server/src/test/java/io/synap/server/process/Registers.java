@@ -33,7 +33,7 @@ final class Registers implements ClusterLoad {
             throw unknown;
         }
         if (reply instanceof ErrorReply refused) {
-            if (!refused.message().startsWith("READONLY") && !refused.message().startsWith("LOADING")) {
+            if (Stream.of("READONLY", "LOADING", "MOVED", "TRYAGAIN").noneMatch(refused.message()::startsWith)) {
                 histories.get(key).mayHaveWritten(value, begin);
             }
             return false;

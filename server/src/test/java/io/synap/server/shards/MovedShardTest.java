@@ -151,7 +151,7 @@ class MovedShardTest {
         groups.call(1, "QCREATE", "{f}jobs");
         try (RespClient resp = groups.connect(1);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            resp.send("QRECEIVE", "{f}jobs", "worker", "BLOCK", "0");
+            resp.send("QRECEIVE", "{f}jobs", "worker", "WAIT", "20000");
             resp.flush();
             Future<String> http = threads.submit(() -> groups.post(
                     1,
