@@ -278,6 +278,15 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} knows no leader of its cluster'
           runbook_url: docs/operations/alerts.md#synapnoleader
+      - alert: SynapShardStuck
+        expr: |
+          synap_cluster_shards{state="leaving"} > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.instance }} has a shard that no group serves'
+          runbook_url: docs/operations/alerts.md#synapshardstuck
       - alert: SynapMemberDown
         expr: |
           synap_cluster_member_answers == 0

@@ -629,6 +629,24 @@ tests:
             exp_annotations:
               summary: 'ill knows no leader of its cluster'
               runbook_url: docs/operations/alerts.md#synapnoleader
+  - name: SynapShardStuck
+    interval: 1m
+    input_series:
+      - series: 'synap_cluster_shards{instance="ill",state="leaving"}'
+        values: '0 1x60'
+      - series: 'synap_cluster_shards{instance="well",state="leaving"}'
+        values: '0 1 0x60'
+    alert_rule_test:
+      - alertname: SynapShardStuck
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels:
+              instance: ill
+              state: leaving
+              severity: critical
+            exp_annotations:
+              summary: 'ill has a shard that no group serves'
+              runbook_url: docs/operations/alerts.md#synapshardstuck
   - name: SynapMemberDown
     interval: 1m
     input_series:

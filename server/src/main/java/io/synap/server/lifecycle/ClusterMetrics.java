@@ -1,13 +1,17 @@
 package io.synap.server.lifecycle;
 
+import io.synap.protocol.Slots;
+import io.synap.protocol.state.Placement;
 import io.synap.replication.consensus.ClusterStatus;
 import io.synap.server.cluster.Membership;
+import io.synap.server.node.Node;
 import io.synap.server.telemetry.MetricFamilies;
 import io.synap.server.telemetry.MetricSource;
-import io.synap.server.time.NodeTime;
+import java.util.Locale;
+import java.util.stream.IntStream;
 
 /** Metrics of the cluster, as far as this member knows it without asking others. Stateless. */
-record ClusterMetrics(Membership membership, NodeTime time) implements MetricSource {
+record ClusterMetrics(Membership membership, Node node) implements MetricSource {
     /** Every member has this metric, also before it takes part. */
     static void leaderKnown(MetricFamilies families, boolean known) {
         families.gauge(
@@ -16,10 +20,27 @@ record ClusterMetrics(Membership membership, NodeTime time) implements MetricSou
                 points -> points.add(known ? 1 : 0));
     }
 
+    private void collectGroups(MetricFamilies families) {
+        families.gauge("cluster_shards", "Shards by their state on this member.", points -> {
+            for (Placement.State state : Placement.State.values()) {
+                long count = IntStream.range(0, Slots.SHARDS)
+                        .filter(shard -> node.engine().shard(shard).placement().state() == state)
+                        .count();
+                points.add(count, "state", state.name().toLowerCase(Locale.ROOT));
+            }
+        });
+        families.gauge("cluster_group_answers", "Whether the leader of another group answers this member.", points -> {
+            for (int group : node.groups().others()) {
+                points.add(node.groups().leader(group) == null ? 0 : 1, "group", Integer.toString(group));
+            }
+        });
+    }
+
     @Override
     public void collect(MetricFamilies families) {
         ClusterStatus status = membership.status();
         leaderKnown(families, status != null && !status.leader().isEmpty());
+        collectGroups(families);
         if (status == null) {
             return;
         }
@@ -34,7 +55,7 @@ record ClusterMetrics(Membership membership, NodeTime time) implements MetricSou
         families.gauge(
                 "cluster_clock_ahead_seconds",
                 "How far the clock of this member is ahead of that of the cluster.",
-                points -> points.add(time.aheadOfClusterMillis() / 1000.0));
+                points -> points.add(node.time().aheadOfClusterMillis() / 1000.0));
         if (!status.leader().equals(membership.name())) {
             return;
         }

@@ -106,7 +106,7 @@ final class ClusterWiring {
                 copies::port,
                 restart));
         membership.start();
-        telemetry.add(new ClusterMetrics(membership, storage.node().time()));
+        telemetry.add(new ClusterMetrics(membership, storage.node()));
         return membership;
     }
 

@@ -2,7 +2,10 @@ package io.synap.server.shards;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.engine.Shard;
 import io.synap.protocol.Slots;
+import io.synap.protocol.state.Placement;
+import io.synap.protocol.state.Placement.State;
 import io.synap.server.Eventually;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
@@ -180,6 +183,27 @@ class MovedShardTest {
         groups.move("{g}", 2);
         assertThat(groups.call(2, "XLEN", "{g}together/1")).isEqualTo(0L);
         assertThat(groups.post(1, "/command", create.formatted("{g}together"))).contains("TOPIC_EXISTS");
+    }
+
+    /** As if the leader had failed in the last step, before and after the other group has got everything. */
+    @Test
+    void shardThatIsLeavingArrivesByItself() throws Exception {
+        int shard = TwoGroups.shardOf("j");
+        Placement leaving = new Placement(State.LEAVING, 2, 1);
+        Placement away = new Placement(State.AWAY, 2, 1);
+        Shard former = groups.node(1).engine().shard(shard);
+        ShardWriter writer = new ShardWriter(groups.node(1));
+        groups.call(1, "SET", "{j}key", "before");
+
+        writer.place(shard, Placement.FIRST, leaving);
+
+        assertThat(groups.call(1, "SET", "{j}key", "late")).isEqualTo(moved("{j}key", 2));
+        assertThat(groups.call(2, "GETSET", "{j}key", "after")).isEqualTo("before");
+
+        writer.place(shard, away, leaving);
+
+        Eventually.until(() -> former.placement().equals(away));
+        assertThat(groups.call(2, "GET", "{j}key")).isEqualTo("after");
     }
 
     @Test
