@@ -18,6 +18,7 @@ public final class Engine implements StateMachine, AutoCloseable {
     private final PagePool pool = new PagePool();
     private final Shard[] shards = new Shard[Slots.SHARDS];
     private final long imageSavedBytesMax;
+    private final Shard absent;
 
     public Engine(EngineOptions options) {
         this(options, Image.SAVED_BYTES_MAX);
@@ -28,6 +29,12 @@ public final class Engine implements StateMachine, AutoCloseable {
         for (int i = 0; i < shards.length; i++) {
             shards[i] = new Shard(i, options, pool);
         }
+        absent = new Shard(0, options, pool);
+    }
+
+    /** Stands for a shard that is not served, whose lock can be held for long. It is only read, and always empty. */
+    public Shard absent() {
+        return absent;
     }
 
     /** A shard by its index, 0 to 63. */

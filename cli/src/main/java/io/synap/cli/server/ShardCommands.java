@@ -31,6 +31,9 @@ final class ShardCommands {
     private static final Parameter<List<Long>> WITHOUT =
             Parameter.numbers("--without GROUP", "", "Move all shards away from this group.");
 
+    private static final Parameter<List<Long>> LOST =
+            Parameter.numbers("--lost GROUP", "lost", "A group that will not run again.");
+
     private ShardCommands() {}
 
     static void addTo(CommandGroup cluster) {
@@ -52,6 +55,12 @@ final class ShardCommands {
                         "Move shards until all groups have about as many. Exit code 1 if that is not possible.",
                         WITHOUT)
                 .runs(ShardCommands::rebalance);
+        cluster.command("take-over", "Let a group serve the shards that are lost. They are empty then.", GROUP, LOST)
+                .confirm("Give up the data of all shards that no running group has, and let group %s serve them?")
+                .calls(
+                        "cluster.take_over",
+                        done(result ->
+                                "shards taken over: " + result.get("shards").integer()));
     }
 
     /** Asks over HTTP, because a WebSocket opens only if there is a leader. */

@@ -102,8 +102,9 @@ public final class ReplyRunner {
 
     /** Lets another group answer; false if that is impossible. The reply is an error then. */
     private boolean passOn(PendingReply reply, ShardAwayException away) {
-        if (access.usedOthers(away.shard())) {
-            fail(reply, new SynapException(ErrorCode.CROSS_SLOT));
+        SynapException refusal = access.refusalToRepeat(away.shard());
+        if (refusal != null) {
+            fail(reply, refusal);
             return false;
         }
         endSlice();

@@ -147,6 +147,11 @@ public final class ClusterAdmin {
         return aside(() -> groups.remove(number));
     }
 
+    /** See {@link GroupAdmin#takeOver}. */
+    public CompletionStage<Integer> takeOver(int to, List<Integer> lost) {
+        return aside(() -> groups.takeOver(to, lost));
+    }
+
     /** See {@link GroupAdmin#move}. */
     public CompletionStage<Boolean> move(int shard, int to) {
         return aside(() -> groups.move(shard, to));

@@ -143,6 +143,12 @@ final class ServerCatalogue {
                 named(Permission.ADMIN, "cluster.move", "Moves a shard to another group.")
                         .takes("shard:integer group:integer")
                         .answers("changed:boolean"),
+                named(
+                                Permission.ADMIN,
+                                "cluster.take_over",
+                                "Lets a group serve, without their data, the shards that no group has.")
+                        .takes("group:integer lost?:array")
+                        .answers("shards:integer"),
                 named(Permission.ADMIN, "client.list", "Lists the connections of all transports.")
                         .answers("clients:array count:integer"),
                 named(Permission.ADMIN, "client.kill", "Closes a connection.")

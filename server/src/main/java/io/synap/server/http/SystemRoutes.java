@@ -50,6 +50,7 @@ final class SystemRoutes {
         all.add(Route.post(PREFIX + "/cluster/add-group").command("cluster.add_group"));
         all.add(Route.post(PREFIX + "/cluster/remove-group").command("cluster.remove_group"));
         all.add(Route.post(PREFIX + "/cluster/move").command("cluster.move"));
+        all.add(Route.post(PREFIX + "/cluster/take-over").command("cluster.take_over"));
         return all;
     }
 

@@ -3,7 +3,6 @@ package io.synap.server.node;
 import io.synap.engine.Shard;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
-import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeBuffer;
@@ -139,9 +138,14 @@ public final class Access extends ShardReader {
             // Before the memory of this group can be a reason to refuse it.
             ensureServed(1L << index);
         }
+        used |= 1L << index;
         long stamped = session.stamped(operation);
         session.admit(admission, operation, stamped, this);
-        return writeTo(index, stamped, sink);
+        byte type = EncodedOperation.type(operation);
+        if (writeTo(index, stamped, sink).applied()) {
+            hasChanged |= type != OperationType.QUEUE_CONFIGURE && type != OperationType.ROOM_CONFIGURE;
+        }
+        return outcome;
     }
 
     /** Each group has its own records, wherever their shards are served. */
@@ -280,6 +284,21 @@ public final class Access extends ShardReader {
         }
     }
 
+    /**
+     * As {@link #lock}, for all shards of this group; returns them.
+     *
+     * @throws SynapException SHARD_MOVING if one of them is leaving
+     */
+    public long lockServed() {
+        long shards = node.groups().served();
+        lockAny(shards);
+        if (shards == node.groups().served() && !node.groups().isAnyLeaving()) {
+            return shards;
+        }
+        unlock(shards);
+        throw new SynapException(ErrorCode.SHARD_MOVING);
+    }
+
     /** As {@link #lock}, wherever the shards are served. */
     public void lockAny(long shards) {
         for (long rest = shards; rest != 0; rest &= rest - 1) {
@@ -305,6 +324,7 @@ public final class Access extends ShardReader {
     private void applyAll(OperationBatch batch) {
         node.ensureServing();
         ensureServed(batch.shards());
+        hasChanged = true;
         record.begin(now);
         notices.begin(batch.type());
         int applied = 0;
@@ -336,11 +356,11 @@ public final class Access extends ShardReader {
     public long flushAll(long flushOperation) {
         ensureServing();
         session.ensureNone();
-        lockAny(-1L);
+        long shards = lockServed();
         try {
-            return applyToAll(flushOperation);
+            return applyToAll(flushOperation, shards);
         } finally {
-            unlock(-1L);
+            unlock(shards);
         }
     }
 
@@ -354,7 +374,7 @@ public final class Access extends ShardReader {
         try {
             change.run();
             if (operation != 0) {
-                var _ = applyToAll(operation);
+                var _ = applyToAll(operation, node.groups().served());
             }
         } finally {
             unlock(-1L);
@@ -362,19 +382,17 @@ public final class Access extends ShardReader {
         endBatch();
     }
 
-    /** Applies an operation without a key to every shard that is served here. All are locked; returns the sum of the outcomes. */
-    private long applyToAll(long operation) {
+    /** Applies an operation without a key to a set of shards, all of which are locked; returns the sum of the outcomes. */
+    private long applyToAll(long operation, long shards) {
         node.ensureServing();
         record.begin(now);
         int applied = 0;
         long sum = 0;
-        for (int index = 0; index < Slots.SHARDS; index++) {
-            if (node.shard(index).isServed()) {
-                applied += applyLocked(index, operation);
-                sum += outcome.applied() ? outcome.number() : 0;
-            }
+        for (long rest = shards; rest != 0; rest &= rest - 1) {
+            applied += applyLocked(Long.numberOfTrailingZeros(rest), operation);
+            sum += outcome.applied() ? outcome.number() : 0;
         }
-        appendRecord(applied, -1L);
+        appendRecord(applied, shards);
         return sum;
     }
 

@@ -45,6 +45,7 @@ public final class Groups {
     /** The shards that are not served here; bit i is shard i. */
     private final AtomicLong elsewhere = new AtomicLong();
 
+    private volatile String list = "";
     private volatile int self = FIRST;
     private volatile List<Integer> others = List.of();
 
@@ -65,8 +66,14 @@ public final class Groups {
         return others;
     }
 
+    /** The record that lists the groups; empty if there is none. It is kept here because its shard can be locked for long. */
+    public String list() {
+        return list;
+    }
+
     /** Sets which groups there are. */
-    public void are(int own, List<Integer> further) {
+    public void are(int own, List<Integer> further, String record) {
+        list = record;
         self = own;
         others = List.copyOf(further);
         leaders.keySet().retainAll(further);
@@ -126,6 +133,20 @@ public final class Groups {
         placedNanos.set(shard, System.nanoTime());
         boolean isServed = engine.shard(shard).isServed();
         elsewhere.updateAndGet(shards -> isServed ? shards & ~(1L << shard) : shards | 1L << shard);
+    }
+
+    /** The shards that this node serves; bit i is shard i. */
+    long served() {
+        return ~elsewhere.get();
+    }
+
+    boolean isAnyLeaving() {
+        for (long rest = elsewhere.get(); rest != 0; rest &= rest - 1) {
+            if (engine.shard(Long.numberOfTrailingZeros(rest)).placement().state() == State.LEAVING) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Whether this node serves all shards. */

@@ -4,6 +4,7 @@ import io.synap.engine.Lookahead;
 import io.synap.engine.Shard;
 import io.synap.engine.kv.EntryVisitor;
 import io.synap.protocol.Slots;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.notify.NotificationRecorder;
 import io.synap.server.time.NodeTime;
@@ -27,7 +28,10 @@ public abstract sealed class ShardReader permits Access {
     private @Nullable Shard open;
 
     /** The shards that the present command has used by a name; bit i is shard i. */
-    private long used;
+    long used;
+
+    /** Whether the present command has changed something that must not be changed twice. */
+    boolean hasChanged;
 
     ShardReader(Node node) {
         this.node = node;
@@ -67,7 +71,9 @@ public abstract sealed class ShardReader permits Access {
      * @throws ShardAwayException if this node does not serve it; then no shard is locked
      */
     public Shard open(long name, int length) {
-        return opened(lockServed(Slots.shardOf(name, length)));
+        int index = Slots.shardOf(name, length);
+        used |= 1L << index;
+        return opened(lockServed(index));
     }
 
     /** Locks a shard if this node serves it. The check comes first too, because a shard that arrives can be locked for long. */
@@ -77,7 +83,6 @@ public abstract sealed class ShardReader permits Access {
             if (shard.isServed()) {
                 shard.lock();
                 if (shard.isServed()) {
-                    used |= 1L << index;
                     return shard;
                 }
                 shard.unlock();
@@ -108,19 +113,28 @@ public abstract sealed class ShardReader permits Access {
         used |= shards;
     }
 
-    /** A command begins, see {@link #usedOthers}. */
+    /** A command begins, see {@link #refusalToRepeat}. */
     public void beginCommand() {
         used = 0;
+        hasChanged = false;
     }
 
-    /** Whether the present command has used another shard by a name that is still served here, so that no other group can execute it. */
-    public boolean usedOthers(int shard) {
-        return (used & ~(1L << shard) & node.groups().shardsOf(node.groups().self())) != 0;
+    /**
+     * Why no other group can execute the present command, which needs a shard that is not served here; null if one can. The command may
+     * have created a queue or a room.
+     */
+    public @Nullable SynapException refusalToRepeat(int shard) {
+        if (hasChanged) {
+            return new SynapException(
+                    ErrorCode.LEADER_LOST, "the shard has moved during the request, which may have been executed");
+        }
+        return (used & ~(1L << shard) & node.groups().served()) == 0 ? null : new SynapException(ErrorCode.CROSS_SLOT);
     }
 
-    /** As {@link #open}, for a shard by its index, wherever it is served. One that is away is empty. */
+    /** As {@link #open}, for a shard by its index. One that is not served here is empty. */
     public Shard openAt(int index) {
-        Shard shard = node.shard(index);
+        Shard shard =
+                node.shard(index).isServed() ? node.shard(index) : node.engine().absent();
         shard.lock();
         return opened(shard);
     }

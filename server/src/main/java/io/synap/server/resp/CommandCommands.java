@@ -231,7 +231,8 @@ final class CommandCommands {
         if (keys.isByKeyword()) {
             int keyword = name + 1;
             while (keyword < count && !arguments.is(keyword, keys.keyword())) {
-                keyword++;
+                // The names of a group and its consumer can be any word.
+                keyword += arguments.is(keyword, "GROUP") ? 3 : 1;
             }
             first = keyword + 1;
             last = keyword + (count - first) / 2;

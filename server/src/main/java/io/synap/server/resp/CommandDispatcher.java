@@ -103,11 +103,10 @@ final class CommandDispatcher {
     /** Calls the handler; false if it has to be called again. */
     private boolean complete(RespConnection connection, Command command, RespArguments arguments) {
         try {
+            access.beginCommand();
             command.handler().execute(call);
         } catch (ShardAwayException away) {
-            if (call.hasProgress() || !shards.mayRepeat(command.spec().keys(), arguments, away)) {
-                throw new SynapException(ErrorCode.SHARD_MOVING);
-            }
+            shards.ensureWaits(command.spec().keys(), arguments, call.hasProgress(), away);
             reply.rewind();
             connection.stops().awaitShard();
             return false;

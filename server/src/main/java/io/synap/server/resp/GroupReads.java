@@ -5,6 +5,7 @@ import io.synap.engine.stream.Group;
 import io.synap.engine.stream.Room;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.node.ShardAwayException;
 import io.synap.server.stream.DeliveryBatch;
 import io.synap.server.stream.DeliveryCommands;
 import io.synap.server.stream.EventIdText;
@@ -109,8 +110,13 @@ final class GroupReads {
         int rooms = 0;
         try {
             for (int i = 0; i < request.rooms.size(); i++) {
-                if (write(written, request, i, 0, rooms > 0)) {
-                    rooms++;
+                try {
+                    rooms += write(written, request, i, 0, rooms > 0) ? 1 : 0;
+                } catch (ShardAwayException away) {
+                    // The events of the other rooms are delivered, so the client has to get them.
+                    if (rooms == 0) {
+                        throw away;
+                    }
                 }
             }
             if (rooms > 0) {

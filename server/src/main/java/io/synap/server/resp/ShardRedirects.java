@@ -1,6 +1,8 @@
 package io.synap.server.resp;
 
 import io.synap.protocol.Slots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.command.KeySpec;
 import io.synap.server.node.Access;
@@ -46,12 +48,25 @@ final class ShardRedirects {
     }
 
     /**
-     * Whether a command can be executed again whose shard has left after {@link #mustWait}. One with several keys can have changed
-     * some of them.
+     * Checks that a command can wait and be executed again, whose shard was found missing after {@link #mustWait}.
+     *
+     * @param hasBegun whether it is executed in slices
+     * @throws SynapException what its client is told otherwise
      */
-    boolean mayRepeat(KeySpec keys, RespArguments arguments, ShardAwayException away) {
+    void ensureWaits(KeySpec keys, RespArguments arguments, boolean hasBegun, ShardAwayException away) {
         read(keys, arguments);
-        return count == 1 && shards == 1L << away.shard();
+        if (hasBegun || count > 1) {
+            // It can have changed some of its keys.
+            throw new SynapException(ErrorCode.SHARD_MOVING);
+        }
+        SynapException refusal = access.refusalToRepeat(away.shard());
+        if (refusal != null) {
+            throw refusal;
+        }
+        // The catalogue does not know the keys of some subcommands.
+        if (shards != 1L << away.shard() && !groups.isAwaited(away.shard())) {
+            throw away;
+        }
     }
 
     private void read(KeySpec keys, RespArguments arguments) {

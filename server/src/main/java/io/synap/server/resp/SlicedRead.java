@@ -1,9 +1,11 @@
 package io.synap.server.resp;
 
 import io.synap.engine.stream.Room;
+import io.synap.server.node.ShardAwayException;
 import io.synap.server.socket.TimeSlices;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,6 +86,10 @@ final class SlicedRead {
                 slice(parts.get(position));
             }
             connection.gathered(position == parts.size() ? 0 : bytes());
+        } catch (ShardAwayException away) {
+            discard();
+            Objects.requireNonNull(suspension).complete(0, reply -> reply.error(away));
+            return;
         } catch (Throwable fault) {
             discard();
             connection.failed(fault);

@@ -27,6 +27,11 @@ final class Arrivals {
     static final String BEGIN = "begin shard";
     static final String PIECE = "piece of shard";
 
+    static final String TAKE_OVER = "take over shards";
+
+    /** A shard that is taken over counts as moved at least so much more often than any group knows. */
+    static final long TAKEN_OVER_MOVES = 1 << 16;
+
     /** The answer to {@link #BEGIN} if this group has got the shard before. */
     static final long ARRIVED = -1;
 
@@ -128,6 +133,27 @@ final class Arrivals {
             LOG.info("this group serves shard {}", index);
         }
         return out -> out.writeLong(step[0]);
+    }
+
+    /** Serves shards without their data. */
+    Body takeOver(DataInputStream in) throws IOException, InterruptedException {
+        long shards = in.readLong();
+        // By the time, because the highest number may be known only to a group that is lost.
+        Placement served = new Placement(State.SERVED, 0, node.time().now() * TAKEN_OVER_MOVES);
+        writer.change(shards, operations -> {
+            for (long rest = shards; rest != 0; rest &= rest - 1) {
+                int index = Long.numberOfTrailingZeros(rest);
+                Placement present = node.engine().shard(index).placement();
+                if (present.state() == State.AWAY || present.state() == State.ARRIVING) {
+                    operations.execute(
+                            index,
+                            new SystemOperation.Place(new Placement(State.AWAY, present.group(), present.moves())));
+                    operations.execute(index, new SystemOperation.Place(served));
+                }
+            }
+        });
+        LOG.warn("this group has taken over {} shards without their data", Long.bitCount(shards));
+        return Body.NONE;
     }
 
     /** Removes the copies that nobody continues. The other group still has these shards, and can begin again. */

@@ -76,14 +76,7 @@ final class Departure {
         boolean isLeaving = first.state() == State.LEAVING;
         Placement leaving = isLeaving ? first : new Placement(State.LEAVING, to, first.moves() + 1);
         // What follows relies on what the group has agreed on, not on what only this node has executed.
-        writer.change(1L << index, operations -> {
-            if (!shard.placement().equals(first) || !(isLeaving || shard.isServed())) {
-                throw new IOException("shard " + index + " has moved meanwhile");
-            }
-        });
-        if (!isLeaving) {
-            Ties.ensureNone(node.newAccess(), index);
-        }
+        writer.change(isLeaving ? 1L << index : -1L, operations -> ensureMovable(first));
         step = begin(leaving.moves() - 1, isLeaving, shard.usedBytes());
         if (step == Arrivals.ARRIVED && !isLeaving) {
             throw new RefusedException("group " + to + " knows of later moves of shard " + index
@@ -94,10 +87,21 @@ final class Departure {
                 sendImage();
                 send(Arrivals.THEN_SERVE);
             } else {
-                sendWhileServed(leaving);
+                sendWhileServed(first, leaving);
             }
         }
         writer.place(index, leaving, new Placement(State.AWAY, to, leaving.moves()));
+    }
+
+    /** Another member can have led in between. All shards are locked, unless this one is leaving. */
+    private void ensureMovable(Placement expected) throws IOException {
+        Shard shard = node.engine().shard(index);
+        if (!shard.placement().equals(expected) || (expected.state() != State.LEAVING && !shard.isServed())) {
+            throw new IOException("shard " + index + " has moved meanwhile");
+        }
+        if (shard.isServed()) {
+            Ties.ensureNone(node.engine(), index);
+        }
     }
 
     private long begin(long moves, boolean isLeaving, long bytes) throws IOException {
@@ -113,7 +117,7 @@ final class Departure {
                 .readLong();
     }
 
-    private void sendWhileServed(Placement leaving) throws IOException, InterruptedException {
+    private void sendWhileServed(Placement first, Placement leaving) throws IOException, InterruptedException {
         String hold = "move of shard " + index;
         try (LogFollower follower = log.follow(node.sequences())) {
             log.holds().hold(hold, follower.start().segment());
@@ -125,7 +129,7 @@ final class Departure {
                 send(Arrivals.THEN_LOAD);
             }
             long begin = System.nanoTime();
-            addUntil(follower, leave(leaving));
+            addUntil(follower, leave(first, leaving));
             send(Arrivals.THEN_SERVE);
             LOG.info(
                     "shard {} has moved to group {}; its requests waited for {} ms",
@@ -138,11 +142,11 @@ final class Departure {
     }
 
     /** Returns the sequence of the operation after which the shard does not change. */
-    private long leave(Placement leaving) throws IOException, InterruptedException {
+    private long leave(Placement first, Placement leaving) throws IOException, InterruptedException {
         Shard shard = node.engine().shard(index);
         long[] last = new long[1];
         writer.change(-1L, operations -> {
-            Ties.ensureNoneLocked(node.engine(), index);
+            ensureMovable(first);
             operations.execute(index, new SystemOperation.Place(leaving));
             last[0] = shard.sequence();
         });

@@ -5,7 +5,6 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.consensus.Member;
 import io.synap.server.node.Groups;
-import io.synap.server.shards.GroupClient.Body;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -45,6 +44,9 @@ public final class GroupAdmin {
     /** Longer than an election takes. */
     private static final long FAILING_NANOS_MAX = TimeUnit.SECONDS.toNanos(20);
 
+    /** Of those that fail after they have run for some seconds. */
+    private static final int LONG_ATTEMPTS_MAX = 3;
+
     private static final long AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final GroupClients clients;
@@ -76,7 +78,7 @@ public final class GroupAdmin {
 
     private void ask(int group, Map<Integer, GroupState> states) {
         try (GroupClient client = clients.of(group, STATE_PATIENCE)) {
-            states.put(group, GroupState.read(client.ask(GroupState.QUESTION, Body.NONE)));
+            states.put(group, GroupState.ask(client));
         } catch (IOException away) {
             LOG.debug("group {} does not answer", group, away);
         }
@@ -107,15 +109,50 @@ public final class GroupAdmin {
         }
     }
 
+    /**
+     * Lets a group serve, without their data, the shards that no group has that answers; returns their number.
+     *
+     * @param lost the groups that are given up; all others must answer
+     */
+    public int takeOver(int to, List<Integer> lost) throws IOException {
+        long missing = -1L;
+        for (Shown each : list()) {
+            GroupState state = each.state();
+            if ((state == null) != lost.contains(each.number())) {
+                throw new RefusedException("group " + each.number()
+                        + (state == null
+                                ? " does not answer; name it as lost if it never will"
+                                : " answers, so it is not lost"));
+            }
+            if (state != null && state.leaving() != 0) {
+                throw new RefusedException("a shard is moving from group " + each.number() + "; retry later");
+            }
+            for (int shard : state == null ? Set.<Integer>of() : state.moves().keySet()) {
+                missing &= ~(1L << shard);
+            }
+        }
+        long shards = missing;
+        try (GroupClient client = clients.of(known(to))) {
+            var _ = client.ask(Arrivals.TAKE_OVER, out -> out.writeLong(shards));
+        }
+        return Long.bitCount(shards);
+    }
+
+    private int known(int group) {
+        if (clients.members(group).isEmpty()) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the cluster has no group " + group);
+        }
+        return group;
+    }
+
     /** Moves a shard, also while leaders change; returns false if the group has it already. */
     public boolean move(int shard, int to) throws IOException {
         if (shard < 0 || shard >= Slots.SHARDS) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the shards are 0 to " + (Slots.SHARDS - 1));
         }
-        if (clients.members(to).isEmpty()) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the cluster has no group " + to);
-        }
-        boolean moves = groups.owner(shard) != to;
+        boolean moves = groups.owner(shard) != known(to);
+        int longAttempts = 0;
+        boolean isUnderWay = false;
         long heard = System.nanoTime();
         for (int owner = groups.owner(shard); owner != to; owner = groups.owner(shard)) {
             try (GroupClient client = clients.of(owner)) {
@@ -125,12 +162,17 @@ public final class GroupAdmin {
                         })
                         .readLong();
                 heard = System.nanoTime();
-                if (count != Departures.UNDER_WAY) {
+                isUnderWay = count == Departures.UNDER_WAY;
+                if (!isUnderWay) {
                     groups.serves(to, shard, count);
                     break;
                 }
             } catch (IOException failed) {
-                if (failed instanceof RefusedException || System.nanoTime() - heard > FAILING_NANOS_MAX) {
+                longAttempts += isUnderWay ? 1 : 0;
+                isUnderWay = false;
+                if (failed instanceof RefusedException
+                        || longAttempts == LONG_ATTEMPTS_MAX
+                        || System.nanoTime() - heard > FAILING_NANOS_MAX) {
                     throw failed;
                 }
                 LockSupport.parkNanos(AGAIN_NANOS);

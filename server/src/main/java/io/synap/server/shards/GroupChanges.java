@@ -14,6 +14,7 @@ import io.synap.server.shards.GroupClient.Body;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.UnaryOperator;
@@ -32,6 +33,7 @@ final class GroupChanges {
     static final String JOIN = "join";
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupChanges.class);
+    private static final int ROUNDS_MAX = 10;
 
     private final Node node;
     private final GroupClients clients;
@@ -53,7 +55,8 @@ final class GroupChanges {
                         present.last(),
                         present.members())
                 .with(Groups.FIRST, clients.members(Groups.FIRST)));
-        try (GroupClient client = new GroupClient(clients.own(), () -> members, list::cluster, GroupClients.PATIENCE)) {
+        try (GroupClient client =
+                new GroupClient(clients.own(), 0, () -> members, list::cluster, GroupClients.PATIENCE)) {
             // The first question only checks, so that a mistake uses up no number.
             int known = client.ask(JOIN, out -> out.writeUTF(list.print())).readInt();
             int number = known != 0 ? known : join(client);
@@ -128,10 +131,33 @@ final class GroupChanges {
             throw new RefusedException(
                     removed == Groups.FIRST ? "the first group cannot be removed" : "there is no group " + removed);
         }
+        ensureWithout(removed, false);
+        var _ = change(present -> present.without(removed));
+        try {
+            // A move to it can have begun until all others knew that.
+            ensureWithout(removed, true);
+        } catch (IOException used) {
+            var _ = change(present ->
+                    present.with(removed, Objects.requireNonNull(list.members().get(removed))));
+            throw used;
+        }
+        LOG.info("group {} does not belong to the cluster any more", removed);
+        return Body.NONE;
+    }
+
+    /** @param isUnlisted whether to wait until each of the other groups has taken it off its list */
+    private void ensureWithout(int removed, boolean isUnlisted) throws IOException, InterruptedException {
         long staying = 0;
-        for (int group : list.without(removed).members().keySet()) {
+        for (int group : clients.list().without(removed).members().keySet()) {
             try (GroupClient client = clients.of(group)) {
-                GroupState state = GroupState.read(client.ask(GroupState.QUESTION, Body.NONE));
+                GroupState state = GroupState.ask(client);
+                for (int round = 0; isUnlisted && state.list().others().contains(removed); round++) {
+                    if (round == ROUNDS_MAX) {
+                        throw new IOException("group " + group + " does not reach the first group");
+                    }
+                    Thread.sleep(GroupWatch.INTERVAL_MILLIS);
+                    state = GroupState.ask(client);
+                }
                 for (int shard : state.moves().keySet()) {
                     staying |= 1L << shard & ~state.leaving();
                 }
@@ -141,9 +167,6 @@ final class GroupChanges {
             throw new RefusedException(Long.bitCount(~staying) + " shards are in group " + removed
                     + ", or are moving; './synap cluster rebalance --without " + removed + "' moves them away");
         }
-        var _ = change(present -> present.without(removed));
-        LOG.info("group {} does not belong to the cluster any more", removed);
-        return Body.NONE;
     }
 
     /** Changes the list, and returns it. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Asks the leader of a group, and looks for it again after a failure. Confined to one thread, which waits for the answers.
  *
- * <p>A question has the text of the cluster, its kind, and a body. An answer has a status, and a body or a reason.
+ * <p>A question has the text of the cluster, the number of the group, its kind, and a body. An answer has a status, and a body or a reason.
  */
 public final class GroupClient implements Closeable {
 
@@ -35,6 +35,7 @@ public final class GroupClient implements Closeable {
     static final int REFUSED = 2;
 
     private final Group own;
+    private final int number;
     private final Supplier<List<Member>> members;
     private final Supplier<String> cluster;
     private final Duration patience;
@@ -42,10 +43,12 @@ public final class GroupClient implements Closeable {
 
     /**
      * @param own the group of this node, whose certificates are used
+     * @param number of the group that is meant; other groups refuse the questions
      * @param members those that are asked for their leader
      */
-    GroupClient(Group own, Supplier<List<Member>> members, Supplier<String> cluster, Duration patience) {
+    GroupClient(Group own, int number, Supplier<List<Member>> members, Supplier<String> cluster, Duration patience) {
         this.own = own;
+        this.number = number;
         this.members = members;
         this.cluster = cluster;
         this.patience = patience;
@@ -59,6 +62,7 @@ public final class GroupClient implements Closeable {
     public DataInputStream ask(String kind, Body body) throws IOException {
         byte[] question = bytes(out -> {
             out.writeUTF(cluster.get());
+            out.writeInt(number);
             out.writeUTF(kind);
             body.writeTo(out);
         });

@@ -14,7 +14,7 @@ public record GroupClients(Node node, Group own) {
 
     /** A client for the leader of a group. The caller closes it. */
     public GroupClient of(int group, Duration patience) {
-        return new GroupClient(own, () -> members(group), () -> list().cluster(), patience);
+        return new GroupClient(own, group, () -> members(group), () -> list().cluster(), patience);
     }
 
     GroupClient of(int group) {
@@ -22,7 +22,7 @@ public record GroupClients(Node node, Group own) {
     }
 
     GroupList list() {
-        return GroupList.of(node.records());
+        return GroupList.of(node.groups().list());
     }
 
     /** The members of a group; none if there is no such group. */

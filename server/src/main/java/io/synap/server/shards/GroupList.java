@@ -1,10 +1,7 @@
 package io.synap.server.shards;
 
-import io.synap.engine.record.RecordState;
 import io.synap.replication.consensus.Member;
 import io.synap.server.node.Groups;
-import io.synap.server.node.Records;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -19,15 +16,14 @@ import java.util.stream.Stream;
  * @param last the highest number that was given to a group
  * @param members where each group was last reached
  */
-record GroupList(String cluster, int self, int last, NavigableMap<Integer, List<Member>> members) {
+public record GroupList(String cluster, int self, int last, NavigableMap<Integer, List<Member>> members) {
 
     static final String RECORD = "groups";
 
     private static final GroupList ALONE = new GroupList("", Groups.FIRST, Groups.FIRST, new TreeMap<>());
 
-    static GroupList of(Records records) {
-        RecordState record = records.get(RECORD);
-        return record == null ? ALONE : parse(new String(record.value().toArray(), StandardCharsets.UTF_8));
+    static GroupList of(String record) {
+        return record.isEmpty() ? ALONE : parse(record);
     }
 
     /** The numbers of the other groups. */

@@ -1,6 +1,7 @@
 package io.synap.server.shards;
 
 import io.synap.engine.Shard;
+import io.synap.engine.record.RecordState;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.state.Placement;
@@ -18,6 +19,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +53,7 @@ public final class GroupOffice implements AutoCloseable {
 
     private final Node node;
     private final GroupClients clients;
+    private final ShardWriter writer;
     private final Arrivals arrivals;
     private final Departures departures;
     private final GroupChanges changes;
@@ -71,13 +74,14 @@ public final class GroupOffice implements AutoCloseable {
     public GroupOffice(Node node, Group group, OperationLog log) {
         this.node = node;
         this.clients = new GroupClients(node, group);
-        ShardWriter writer = new ShardWriter(node);
+        this.writer = new ShardWriter(node);
         this.arrivals = new Arrivals(node, writer);
         this.departures = new Departures(log, writer, clients, threads);
         this.changes = new GroupChanges(clients, writer);
         on(GroupState.QUESTION, question -> this::describe);
         on(Arrivals.BEGIN, arrivals::begin);
         on(Arrivals.PIECE, arrivals::piece);
+        on(Arrivals.TAKE_OVER, arrivals::takeOver);
         on(Departures.MOVE, departures::move);
         on(GroupChanges.ADD, changes::add);
         on(GroupChanges.JOIN, changes::join);
@@ -104,8 +108,10 @@ public final class GroupOffice implements AutoCloseable {
     }
 
     private synchronized void readList() {
-        GroupList list = clients.list();
-        node.groups().are(list.self(), list.others());
+        RecordState record = node.records().get(GroupList.RECORD);
+        String text = record == null ? "" : new String(record.value().toArray(), StandardCharsets.UTF_8);
+        GroupList list = GroupList.of(text);
+        node.groups().are(list.self(), list.others(), text);
         changed.release();
     }
 
@@ -116,7 +122,7 @@ public final class GroupOffice implements AutoCloseable {
                 watches.values().removeIf(Future::isDone);
                 for (int group : others) {
                     watches.computeIfAbsent(
-                            group, same -> threads.submit(new GroupWatch(clients, changes, group)::run));
+                            group, same -> threads.submit(new GroupWatch(clients, changes, writer, group)::run));
                 }
                 if (node.role() == Role.PRIMARY) {
                     continueMoves();
@@ -165,9 +171,9 @@ public final class GroupOffice implements AutoCloseable {
                         moves,
                         leaving,
                         keys,
-                        node.engine().usedBytes())
+                        node.engine().usedBytes(),
+                        list)
                 .writeTo(out);
-        out.writeUTF(list.print());
     }
 
     /** Answers a question of a {@link GroupClient}. It does not wait. */
@@ -186,7 +192,7 @@ public final class GroupOffice implements AutoCloseable {
 
     private byte[] answer(DataInputStream in) {
         try {
-            Body answer = handler(in.readUTF(), in.readUTF()).answer(in);
+            Body answer = handler(in.readUTF(), in.readInt(), in.readUTF()).answer(in);
             return GroupClient.bytes(out -> {
                 out.writeByte(GroupClient.ANSWERED);
                 answer.writeTo(out);
@@ -201,7 +207,7 @@ public final class GroupOffice implements AutoCloseable {
         }
     }
 
-    private Handler handler(String cluster, String kind) throws IOException {
+    private Handler handler(String cluster, int group, String kind) throws IOException {
         Handler handler = handlers.get(kind);
         if (handler == null) {
             throw new RefusedException("the version of this group does not know the question '" + kind + "'");
@@ -209,12 +215,16 @@ public final class GroupOffice implements AutoCloseable {
         if (node.role() != Role.PRIMARY) {
             throw new IOException("this server does not lead its group");
         }
+        if (kind.equals(GroupChanges.JOIN)) {
+            return handler;
+        }
+        GroupList list = clients.list();
         // A member of the first group can ask before it knows that the cluster has got a text.
-        boolean isOwn = cluster.isEmpty() && node.groups().self() == Groups.FIRST;
-        if (!isOwn
-                && !kind.equals(GroupChanges.JOIN)
-                && !cluster.equals(clients.list().cluster())) {
-            throw new RefusedException("the servers at these addresses belong to another cluster");
+        if (!cluster.equals(list.cluster()) && !(cluster.isEmpty() && list.self() == Groups.FIRST)) {
+            throw new RefusedException("the servers of group " + group + " belong to another cluster");
+        }
+        if (group != list.self()) {
+            throw new RefusedException("group " + list.self() + " runs at the addresses of group " + group);
         }
         return handler;
     }

@@ -26,7 +26,8 @@ public record GroupState(
         NavigableMap<Integer, Long> moves,
         long leaving,
         long keys,
-        long usedBytes) {
+        long usedBytes,
+        GroupList list) {
 
     static final String QUESTION = "state";
 
@@ -46,9 +47,11 @@ public record GroupState(
         out.writeLong(leaving);
         out.writeLong(keys);
         out.writeLong(usedBytes);
+        out.writeUTF(list.print());
     }
 
-    static GroupState read(DataInputStream in) throws IOException {
+    static GroupState ask(GroupClient client) throws IOException {
+        DataInputStream in = client.ask(QUESTION, GroupClient.Body.NONE);
         Server leader =
                 new Server(in.readUTF(), in.readUTF(), new ClientPorts(in.readInt(), in.readInt()), in.readUTF());
         List<Member> members = GroupList.members(in.readUTF());
@@ -60,6 +63,14 @@ public record GroupState(
                 moves.put(shard, count);
             }
         }
-        return new GroupState(leader, members, time, moves, in.readLong(), in.readLong(), in.readLong());
+        return new GroupState(
+                leader,
+                members,
+                time,
+                moves,
+                in.readLong(),
+                in.readLong(),
+                in.readLong(),
+                GroupList.parse(in.readUTF()));
     }
 }

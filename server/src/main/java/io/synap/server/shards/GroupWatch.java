@@ -1,16 +1,16 @@
 package io.synap.server.shards;
 
 import io.synap.protocol.Slots;
+import io.synap.protocol.state.Placement;
 import io.synap.protocol.state.Placement.State;
 import io.synap.replication.clock.ClusterTime;
 import io.synap.server.node.Groups;
 import io.synap.server.node.Node;
 import io.synap.server.node.Role;
-import io.synap.server.shards.GroupClient.Body;
 import io.synap.server.time.NodeTime;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -34,9 +34,11 @@ final class GroupWatch {
     private final Groups groups;
     private final GroupClients clients;
     private final GroupChanges changes;
+    private final ShardWriter writer;
     private final int group;
 
-    GroupWatch(GroupClients clients, GroupChanges changes, int group) {
+    GroupWatch(GroupClients clients, GroupChanges changes, ShardWriter writer, int group) {
+        this.writer = writer;
         this.node = clients.node();
         this.groups = node.groups();
         this.clients = clients;
@@ -66,33 +68,54 @@ final class GroupWatch {
 
     private void ask(GroupClient client) throws IOException, InterruptedException {
         long begin = System.nanoTime();
-        DataInputStream answer = client.ask(GroupState.QUESTION, Body.NONE);
+        GroupState state = GroupState.ask(client);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + 1;
-        GroupState state = GroupState.read(answer);
-        GroupList its = GroupList.parse(answer.readUTF());
-        if (its.self() != group) {
-            throw new IOException("group " + its.self() + " runs at its addresses");
-        }
         state.moves().forEach((shard, moves) -> groups.serves(group, shard, moves));
         groups.leader(group, state.leader().in(group));
         follow(state.time(), millis);
         if (node.role() == Role.PRIMARY) {
+            for (Map.Entry<Integer, Long> each : state.moves().entrySet()) {
+                giveUpIfEarlier(each.getKey(), each.getValue());
+            }
             var _ = changes.change(present -> {
-                GroupList next = group == Groups.FIRST ? present.withGroupsOf(its) : present;
+                GroupList next = group == Groups.FIRST ? present.withGroupsOf(state.list()) : present;
                 return next.members().containsKey(group) ? next.with(group, state.members()) : next;
             });
         }
     }
 
+    /** This group can serve a shard that the other one has got since, if it was restored from a backup or was given up. */
+    private void giveUpIfEarlier(int shard, long moves) throws IOException, InterruptedException {
+        Placement own = node.engine().shard(shard).placement();
+        if (own.state() != State.SERVED || own.moves() >= moves) {
+            return;
+        }
+        if (moves - own.moves() >= Arrivals.TAKEN_OVER_MOVES) {
+            // Only a leader that the members still follow knows this for certain.
+            writer.change(1L << shard, operations -> {});
+            throw node.fault(new IOException("group " + group + " has taken over shard " + shard
+                    + " without its data, which this group has; back this folder up, and start with an empty one"));
+        }
+        writer.place(shard, own, new Placement(State.AWAY, group, moves));
+        LOG.warn(
+                "shard {} has moved to group {} after the backup that this group has; its older data was removed",
+                shard,
+                group);
+    }
+
     /**
-     * Deadlines move with their shards, so the groups need one time. A group without data takes over that of the first one. Otherwise the
+     * Deadlines move with their shards, so the groups need one time. A group without data takes over that of the first one with data. Otherwise the
      * one that is behind catches up slowly.
      */
     private void follow(ClusterTime other, long agoMillisMax) {
         NodeTime time = node.time();
         boolean leads = node.role() == Role.PRIMARY;
         if (isEmpty()) {
-            if (group == Groups.FIRST) {
+            if (groups.others().stream()
+                            .filter(each -> groups.shardsOf(each) != 0)
+                            .findFirst()
+                            .orElse(0)
+                    == group) {
                 time.follow(other, agoMillisMax);
             }
             if (leads) {

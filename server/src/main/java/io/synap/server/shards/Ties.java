@@ -6,7 +6,6 @@ import io.synap.engine.topic.TopicSpace;
 import io.synap.protocol.Partitions;
 import io.synap.protocol.Slots;
 import io.synap.protocol.operation.Bytes;
-import io.synap.server.node.Access;
 import io.synap.server.value.NativeText;
 import java.util.Objects;
 
@@ -18,20 +17,12 @@ final class Ties {
 
     private Ties() {}
 
-    /** @throws RefusedException if the shard has a part of something whose other parts are in other shards */
-    static void ensureNone(Access access, int moved) throws RefusedException {
-        for (int index = 0; index < Slots.SHARDS; index++) {
-            Shard shard = access.openAt(index);
-            try {
-                check(shard, moved);
-            } finally {
-                access.close();
-            }
-        }
-    }
-
-    /** As {@link #ensureNone}, while all shards are locked. */
-    static void ensureNoneLocked(Engine engine, int moved) throws RefusedException {
+    /**
+     * All shards must be locked.
+     *
+     * @throws RefusedException if the shard has a part of something whose other parts are in other shards
+     */
+    static void ensureNone(Engine engine, int moved) throws RefusedException {
         for (int index = 0; index < Slots.SHARDS; index++) {
             check(engine.shard(index), moved);
         }

@@ -55,8 +55,9 @@ public final class ExclusiveGroups {
                     ErrorCode.LIMIT_REACHED, "there are " + limits.groupsMax() + " groups (limits.groups_max)"));
         }
         access.ensureServing();
-        access.admit(group.length() + sourceName.length() + (long) GROUP_BYTES + 16L * limits.partitionsMax());
         long locked = shards.shardOf(group) | shards.shardOf(sourceName);
+        access.ensureServed(locked);
+        access.admit(group.length() + sourceName.length() + (long) GROUP_BYTES + 16L * limits.partitionsMax());
         access.lock(locked);
         try {
             if (shards.lockedGroup(group) != null) {

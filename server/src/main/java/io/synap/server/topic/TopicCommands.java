@@ -104,6 +104,7 @@ public final class TopicCommands {
             batch.add(new StreamOperation.Configure(room, Mode.CREATE, settings));
             locked |= shards.shardOf(room);
         }
+        access.ensureServed(locked);
         access.admit(batch);
         access.lock(locked);
         try {
@@ -151,6 +152,7 @@ public final class TopicCommands {
      */
     private boolean delete(Source kind, Bytes source) {
         access.ensureServing();
+        access.ensureServed(shards.shardOf(source));
         for (int attempt = 0; attempt < DELETE_ATTEMPTS_MAX; attempt++) {
             Set<Bytes> rooms = kind == Source.ROOM ? Set.of(source) : rooms(topic(source));
             List<Bytes> groups = readers(kind, source, rooms);
@@ -182,7 +184,7 @@ public final class TopicCommands {
     }
 
     private Deletion deleteLocked(Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> groups) {
-        access.lockAny(-1L);
+        long locked = access.lockServed();
         try {
             if (kind == Source.ROOM && shards.lockedRoom(source) == null) {
                 return Deletion.ABSENT;
@@ -197,31 +199,32 @@ public final class TopicCommands {
                 }
             }
             List<Bytes> present = new ArrayList<>();
-            for (int index = 0; index < Slots.SHARDS; index++) {
-                addReaders(access.shard(index), kind, source, rooms, present);
+            for (long rest = locked; rest != 0; rest &= rest - 1) {
+                addReaders(access.shard(Long.numberOfTrailingZeros(rest)), kind, source, rooms, present);
             }
             if (!present.equals(groups)) {
                 return Deletion.CHANGED;
             }
             if (kind == Source.ROOM) {
-                addResets(source);
+                addResets(source, locked);
             }
             access.applyLocked(batch);
             return Deletion.DONE;
         } finally {
-            access.unlock(-1L);
+            access.unlock(locked);
         }
     }
 
-    /** Adds operations that reset what a topic's groups committed for this partition; all shards are locked. */
-    private void addResets(Bytes room) {
+    /** Adds operations that reset what a topic's groups committed for this partition in the locked shards. */
+    private void addResets(Bytes room, long locked) {
         int partition = Partitions.partitionOfRoom(room.toArray());
         if (partition < 0) {
             return;
         }
         Set<Bytes> topic = Set.of(Bytes.of(Partitions.topicOfRoom(room.toArray())));
-        for (int index = 0; index < Slots.SHARDS; index++) {
-            for (Bytes name : access.shard(index).topics().groupsOf(Source.TOPIC, topic)) {
+        for (long rest = locked; rest != 0; rest &= rest - 1) {
+            for (Bytes name :
+                    access.shard(Long.numberOfTrailingZeros(rest)).topics().groupsOf(Source.TOPIC, topic)) {
                 GroupState group = shards.lockedGroup(name);
                 if (group != null
                         && partition < group.partitions()
@@ -344,11 +347,12 @@ public final class TopicCommands {
      */
     public long[] publish() {
         access.ensureServing();
-        access.admit(batch);
         long locked = 0;
         for (Bytes room : published) {
             locked |= shards.shardOf(room);
         }
+        access.ensureServed(locked);
+        access.admit(batch);
         long[] offsets = new long[published.size()];
         access.lock(locked);
         try {

@@ -122,53 +122,55 @@ class MovedShardTest {
     @Test
     void repeatedRequestOfASessionIsNotExecutedInTheOtherGroup() {
         String command = "{\"command\":\"kv.incr\",\"session\":\"0123456789abcdef0123456789abcdef\",\"number\":1,"
-                + "\"payload\":{\"key\":\"{c}count\"}}";
+                + "\"payload\":{\"key\":\"{c1}count\"}}";
         assertThat(groups.post(1, "/command", command)).contains("\"value\":1,");
-        groups.move("{c}", 2);
+        groups.move("{c1}", 2);
         assertThat(groups.post(1, "/command", command)).contains("\"value\":1,");
-        assertThat(groups.call(2, "GET", "{c}count")).isEqualTo("1");
+        assertThat(groups.call(2, "GET", "{c1}count")).isEqualTo("1");
     }
 
     @Test
     void commandOnKeysOfTwoGroupsChangesNothing() {
-        groups.call(1, "MSET", "{d}key", "1", "{e}key", "2");
+        groups.call(1, "MSET", "{d}key", "1", "{e1}key", "2");
         groups.move("{d}", 2);
 
         for (int group = 1; group <= 2; group++) {
-            assertThat(groups.call(group, "DEL", "{e}key", "{d}key")).asString().startsWith("CROSSSLOT");
-            assertThat(groups.call(group, "RENAME", "{d}key", "{e}key"))
+            assertThat(groups.call(group, "DEL", "{e1}key", "{d}key"))
+                    .asString()
+                    .startsWith("CROSSSLOT");
+            assertThat(groups.call(group, "RENAME", "{d}key", "{e1}key"))
                     .asString()
                     .startsWith("CROSSSLOT");
             for (String name : List.of("kv.mdel", "kv.mget")) {
-                String command = "{\"command\":\"" + name + "\",\"payload\":{\"keys\":[\"{e}key\",\"{d}key\"]}}";
+                String command = "{\"command\":\"" + name + "\",\"payload\":{\"keys\":[\"{e1}key\",\"{d}key\"]}}";
                 assertThat(groups.post(group, "/command", command)).contains("CROSS_SLOT");
             }
         }
-        assertThat(groups.call(1, "GET", "{e}key")).isEqualTo("2");
+        assertThat(groups.call(1, "GET", "{e1}key")).isEqualTo("2");
         assertThat(groups.call(2, "MGET", "{d}key", "{d}other")).isEqualTo(Arrays.asList("1", null));
     }
 
     @Test
     void waitingClientsFollowTheQueue() throws Exception {
-        int shard = TwoGroups.shardOf("f");
-        groups.call(1, "QCREATE", "{f}jobs");
+        int shard = TwoGroups.shardOf("f1");
+        groups.call(1, "QCREATE", "{f1}jobs");
         try (RespClient resp = groups.connect(1);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            resp.send("QRECEIVE", "{f}jobs", "worker", "WAIT", "20000");
+            resp.send("QRECEIVE", "{f1}jobs", "worker", "WAIT", "20000");
             resp.flush();
             Future<String> http = threads.submit(() -> groups.post(
                     1,
                     "/command",
-                    "{\"command\":\"queue.receive\",\"payload\":{\"queue\":\"{f}jobs\",\"wait_ms\":20000}}"));
+                    "{\"command\":\"queue.receive\",\"payload\":{\"queue\":\"{f1}jobs\",\"wait_ms\":20000}}"));
             Eventually.until(() -> groups.node(1).waiters().count(shard) == 2);
 
-            groups.move("{f}", 2);
+            groups.move("{f1}", 2);
 
             assertThat(resp.receive())
                     .asString()
                     .contains("MOVED", ":" + groups.server(2).respPort());
             Eventually.until(() -> groups.node(2).waiters().count(shard) == 1);
-            groups.call(2, "QPUBLISH", "{f}jobs", "found");
+            groups.call(2, "QPUBLISH", "{f1}jobs", "found");
             assertThat(http.get()).contains("found");
         }
     }
@@ -179,37 +181,64 @@ class MovedShardTest {
         assertThat(groups.post(1, "/command", create.formatted("spread"))).contains("\"success\":true");
         assertThat(groups.tryMove("spread/1", 2)).startsWith("409").contains("the topic 'spread'");
 
-        assertThat(groups.post(1, "/command", create.formatted("{g}together"))).contains("\"success\":true");
-        groups.move("{g}", 2);
-        assertThat(groups.call(2, "XLEN", "{g}together/1")).isEqualTo(0L);
-        assertThat(groups.post(1, "/command", create.formatted("{g}together"))).contains("TOPIC_EXISTS");
+        assertThat(groups.post(1, "/command", create.formatted("{g1}together"))).contains("\"success\":true");
+        groups.move("{g1}", 2);
+        assertThat(groups.call(2, "XLEN", "{g1}together/1")).isEqualTo(0L);
+        assertThat(groups.post(1, "/command", create.formatted("{g1}together"))).contains("TOPIC_EXISTS");
     }
 
     /** As if the leader had failed in the last step, before and after the other group has got everything. */
     @Test
     void shardThatIsLeavingArrivesByItself() throws Exception {
-        int shard = TwoGroups.shardOf("j");
+        int shard = TwoGroups.shardOf("j1");
         Placement leaving = new Placement(State.LEAVING, 2, 1);
         Placement away = new Placement(State.AWAY, 2, 1);
         Shard former = groups.node(1).engine().shard(shard);
         ShardWriter writer = new ShardWriter(groups.node(1));
-        groups.call(1, "SET", "{j}key", "before");
+        groups.call(1, "SET", "{j1}key", "before");
 
         writer.place(shard, Placement.FIRST, leaving);
 
-        assertThat(groups.call(1, "SET", "{j}key", "late")).isEqualTo(moved("{j}key", 2));
-        assertThat(groups.call(2, "GETSET", "{j}key", "after")).isEqualTo("before");
+        assertThat(groups.call(1, "SET", "{j1}key", "late")).isEqualTo(moved("{j1}key", 2));
+        assertThat(groups.call(2, "GETSET", "{j1}key", "after")).isEqualTo("before");
 
         writer.place(shard, away, leaving);
 
         Eventually.until(() -> former.placement().equals(away));
-        assertThat(groups.call(2, "GET", "{j}key")).isEqualTo("after");
+        assertThat(groups.call(2, "GET", "{j1}key")).isEqualTo("after");
+    }
+
+    /** As if the groups were restored from backups. */
+    @Test
+    void groupWithEarlierDataDoesNotServeItAndLostShardsCanBeTakenOver() throws Exception {
+        int shard = TwoGroups.shardOf("k1");
+        Placement away = new Placement(State.AWAY, 2, 1);
+        groups.move("{k1}", 2);
+        new ShardWriter(groups.node(1)).place(shard, away, Placement.FIRST);
+        Eventually.until(() -> groups.node(1).engine().shard(shard).placement().equals(away));
+
+        assertThat(groups.post(1, "/cluster/take-over", "{\"group\":1}")).isEqualTo("200 {\"shards\":0}");
+        assertThat(groups.post(1, "/cluster/take-over", "{\"group\":1,\"lost\":[2]}"))
+                .contains("is not lost");
+        new ShardWriter(groups.node(2))
+                .place(shard, new Placement(State.SERVED, 0, 1), new Placement(State.AWAY, 1, 0));
+        assertThat(groups.post(1, "/cluster/take-over", "{\"group\":1}")).isEqualTo("200 {\"shards\":1}");
+        assertThat(groups.call(1, "SET", "{k1}key", "value")).isEqualTo("OK");
+        Eventually.until(() -> moved("{k1}key", 1).equals(groups.call(2, "GET", "{k1}key")));
+    }
+
+    @Test
+    void keysAreFoundInSubcommandsAndAfterAnyGroupName() {
+        groups.move("{l1}", 2);
+        assertThat(groups.call(1, "OBJECT", "ENCODING", "{l1}key")).asString().startsWith("MOVED");
+        assertThat(groups.call(1, "XREADGROUP", "GROUP", "streams", "c", "STREAMS", "{l1}room", ">"))
+                .isEqualTo(moved("{l1}room", 2));
     }
 
     @Test
     void clusterClientsAreToldBothGroups() {
-        groups.move("{h}", 2);
-        int first = Slots.firstSlot(TwoGroups.shardOf("h"));
+        groups.move("{h1}", 2);
+        int first = Slots.firstSlot(TwoGroups.shardOf("h1"));
         for (int group = 1; group <= 2; group++) {
             assertThat(groups.call(group, "CLUSTER", "SLOTS"))
                     .asString()
@@ -222,7 +251,7 @@ class MovedShardTest {
 
     @Test
     void mistakesOfAdministratorsAreRefused() {
-        groups.move("{i}", 2);
+        groups.move("{i1}", 2);
         assertThat(groups.post(1, "/cluster/remove-group", "{\"group\":2}"))
                 .startsWith("409")
                 .contains("--without 2");
@@ -231,7 +260,7 @@ class MovedShardTest {
                 .contains("first group");
         assertThat(groups.post(1, "/cluster/move", "{\"shard\":64,\"group\":2}"))
                 .startsWith("400");
-        assertThat(groups.tryMove("{i}", 3)).startsWith("400").contains("no group 3");
+        assertThat(groups.tryMove("{i1}", 3)).startsWith("400").contains("no group 3");
         assertThat(groups.post(1, "/cluster/add-group", "{\"nodes\":\"db4\"}")).startsWith("400");
         assertThat(groups.post(1, "/cluster/add-group", "{\"nodes\":\"" + groups.member(1) + "\"}"))
                 .startsWith("409")

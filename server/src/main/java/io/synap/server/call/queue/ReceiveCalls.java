@@ -31,6 +31,10 @@ public final class ReceiveCalls {
             int messagesMax, long leaseMillis, long waitMillis, boolean noAck, Payloads.Form payload, Form form) {}
 
     private final QueueStore store;
+
+    /** The most deliveries by the settings of the queue that was last received from. */
+    private int queueMax;
+
     private final CallLimits limits;
     private final MessageJson json;
 
@@ -111,7 +115,7 @@ public final class ReceiveCalls {
             if (received == 0) {
                 call.missed();
             }
-            write(call.out(), store.queue, options);
+            write(call.out(), options);
             return;
         }
         NativeText queue = new NativeText().set(store.queue.toArray());
@@ -119,7 +123,7 @@ public final class ReceiveCalls {
         Poll poll = (out, last) -> {
             boolean done = receive(queue, consumer, options) > 0 || last;
             if (done) {
-                write(out, queue, options);
+                write(out, options);
             }
             return done;
         };
@@ -127,12 +131,13 @@ public final class ReceiveCalls {
     }
 
     private int receive(NativeText queue, NativeText consumer, Options options) {
+        // Before, because the shard can leave at any time afterwards.
+        queueMax = store.maxDeliveries(queue);
         return store.receive(queue, consumer, options.messagesMax, options.leaseMillis, options.noAck);
     }
 
-    private void write(ValueOutput out, NativeText queue, Options options) {
+    private void write(ValueOutput out, Options options) {
         MessageCopies messages = store.receiver().messages();
-        int queueMax = messages.count() == 0 ? 0 : store.maxDeliveries(queue);
         out.beginObject();
         switch (options.form) {
             case LIST -> json.receivedAll(out, messages, queueMax, options.payload);

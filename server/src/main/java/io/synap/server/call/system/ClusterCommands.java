@@ -1,5 +1,6 @@
 package io.synap.server.call.system;
 
+import io.synap.protocol.Slots;
 import io.synap.replication.consensus.ClusterStatus;
 import io.synap.replication.consensus.Setup;
 import io.synap.server.call.CommandCall;
@@ -8,6 +9,8 @@ import io.synap.server.cluster.ClusterAdmin;
 import io.synap.server.shards.GroupAdmin;
 import io.synap.server.shards.GroupState;
 import io.synap.server.value.ValueOutput;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletionStage;
 
@@ -26,7 +29,8 @@ final class ClusterCommands {
                 .add("cluster.groups", this::groups)
                 .add("cluster.add_group", this::addGroup)
                 .add("cluster.remove_group", this::removeGroup)
-                .add("cluster.move", this::move);
+                .add("cluster.move", this::move)
+                .add("cluster.take_over", this::takeOver);
     }
 
     /** Answers the leader, and what each member does. */
@@ -73,6 +77,17 @@ final class ClusterCommands {
         int shard = small(call, "shard");
         int group = small(call, "group");
         answer(call, admin.cluster().move(shard, group));
+    }
+
+    private void takeOver(CommandCall call) {
+        int group = small(call, "group");
+        List<Integer> lost = new ArrayList<>();
+        if (call.payload().find("lost") != null) {
+            call.payload().array("lost", Slots.SHARDS).forEach(each -> lost.add(each.asInt()));
+        }
+        call.await(
+                admin.cluster().takeOver(group, lost),
+                count -> call.out().beginObject().name("shards").number(count).endObject());
     }
 
     private static int small(CommandCall call, String field) {
