@@ -1,6 +1,8 @@
 package io.synap.server.process;
 
+import io.synap.server.Eventually;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -34,20 +36,28 @@ final class ClusterFaults {
     /** For how long a member that was paused is still cut off. */
     private static final int SURPRISE_MILLIS = 500;
 
+    /** A clock is set by up to nine hours. */
+    private static final int STEP_DOUBLINGS_MAX = 15;
+
+    private static final long STOP_SECONDS_MAX = 60;
+
     private final ClusterProcesses members;
+    private final List<WallClock> clocks;
     private final Random random;
     private final List<Fault> faults = new ArrayList<>();
 
     /**
      * @param hosts null if the members have none, so that their network cannot be cut
-     * @param losesData whether members lose their data, after which they are removed and added again; that takes long
+     * @param clocks those of the members. Without them the test is short: no clock is set, and no member loses its data or is
+     *     removed
      */
-    ClusterFaults(ClusterProcesses members, @Nullable Hosts hosts, boolean losesData, Random random) {
+    ClusterFaults(ClusterProcesses members, @Nullable Hosts hosts, List<WallClock> clocks, Random random) {
         this.members = members;
+        this.clocks = clocks;
         this.random = random;
         faults.addAll(List.of(this::kill, this::killAll, this::pause, this::drain));
-        if (losesData) {
-            faults.addAll(List.of(this::wipe, this::flip));
+        if (!clocks.isEmpty()) {
+            faults.addAll(List.of(this::wipe, this::flip, this::replace, this::setClock, this::restartWithOtherClock));
         }
         if (hosts != null) {
             faults.addAll(List.of(
@@ -100,7 +110,10 @@ final class ClusterFaults {
     }
 
     private void drain() {
-        int victim = victim("is drained");
+        drain(victim("is drained"));
+    }
+
+    private void drain(int victim) {
         var _ = members.http(next(victim), "POST", "/cluster/drain", "{\"node\":\"n" + victim + "\"}");
     }
 
@@ -115,6 +128,53 @@ final class ClusterFaults {
         members.damage(victim, random.nextBoolean() ? "log_" : "log-", 20 + random.nextInt(5_000));
         members.write("ready", "without n" + victim);
         members.awaitVoters();
+    }
+
+    private void replace() throws IOException, InterruptedException {
+        members.awaitVoters();
+        int victim = victim("is removed, and added again without data");
+        String name = "\"n" + victim + '"';
+        // The reply is lost if the leader changes meanwhile.
+        Eventually.until(() -> {
+            var _ = members.http(next(victim), "POST", "/cluster/remove", "{\"node\":" + name + "}");
+            String status = members.status(next(victim));
+            return status.startsWith("200 ") && !status.contains(name);
+        });
+        if (!members.get(victim).process().waitFor(STOP_SECONDS_MAX, TimeUnit.SECONDS)) {
+            throw new AssertionError("n" + victim + " was removed, and does not stop");
+        }
+        members.wipe(victim);
+        members.awaitVoters();
+    }
+
+    private void setClock() {
+        int victim = victim("gets another time");
+        step(victim);
+        last();
+        // Its successor has another clock.
+        drain(victim);
+    }
+
+    private void restartWithOtherClock() throws IOException {
+        boolean reboots = random.nextBoolean();
+        int victim = killAlone(reboots ? "reboots with another time" : "restarts with another time");
+        step(victim);
+        if (reboots) {
+            clocks.get(victim).reboot();
+        }
+        if (random.nextBoolean()) {
+            // So it can be elected before it has heard a leader.
+            killAll();
+        } else {
+            members.start(victim);
+        }
+    }
+
+    private void step(int victim) {
+        long millis = (long) (1_000 * Math.pow(2, random.nextDouble(STEP_DOUBLINGS_MAX)));
+        Duration step = Duration.ofMillis(random.nextBoolean() ? millis : -millis);
+        LOG.info("the clock of n{} is set by {}", victim, step);
+        clocks.get(victim).step(step);
     }
 
     /** The cluster survives the loss of one disk only while the other members have theirs and run. */

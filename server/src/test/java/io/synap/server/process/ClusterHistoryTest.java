@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Clients use a cluster while faults happen to its members; afterwards it must have answered as one server would.
  * -Dsynap.seconds=N sets for how long, -Dsynap.seed=N the faults, and -Dsynap.confirm=lease how the leader reads. From a minute on,
- * members also lose their data.
+ * members also lose their data, are removed and added again, and their clocks are set.
  */
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class ClusterHistoryTest {
@@ -39,10 +39,14 @@ class ClusterHistoryTest {
     @TempDir
     Path folder;
 
+    private final List<WallClock> clocks = new ArrayList<>();
     private volatile boolean over;
 
     @Test
     void membersTogetherAnswerAsOneServer() throws Exception {
+        for (int i = 0; SECONDS >= 60 && i < ClusterProcesses.COUNT; i++) {
+            clocks.add(WallClock.of(folder.resolve("n" + i)));
+        }
         try (Hosts hosts = hosts();
                 ClusterProcesses members = ClusterProcesses.on(hosts, folder, "cluster.confirm=" + CONFIRM)) {
             disturb(members, hosts);
@@ -86,7 +90,7 @@ class ClusterHistoryTest {
             Random random = new Random(SEED + 1 + clients.size());
             clients.add(Thread.ofVirtual().start(() -> use(members, each, random)));
         }
-        int faults = new ClusterFaults(members, hosts, SECONDS >= 60, new Random(SEED)).disturb(SECONDS);
+        int faults = new ClusterFaults(members, hosts, clocks, new Random(SEED)).disturb(SECONDS);
         leader = members.write("ready", "again");
         members.awaitOnAll("ready", "again");
         over = true;
