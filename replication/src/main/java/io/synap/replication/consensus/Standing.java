@@ -23,7 +23,7 @@ public record Standing(
         SequenceVector sequences,
         Setup setup) {
     String print() {
-        return "%d %d %s %d %s %d %d %d\n%s\n%s"
+        return "%d %d %s %d %s %d %d %d %b\n%s\n%s"
                 .formatted(
                         clients.http(),
                         clients.resp(),
@@ -33,6 +33,7 @@ public record Standing(
                         time.stateMillis(),
                         time.wallAheadMillis(),
                         time.shownAheadMillis(),
+                        time.guessed(),
                         place == null ? "" : place.print(),
                         setup.print());
     }
@@ -49,7 +50,11 @@ public record Standing(
                 new ClientPorts(Integer.parseInt(words[0]), Integer.parseInt(words[1])),
                 words[2],
                 Integer.parseInt(words[3]),
-                new ClusterTime(Long.parseLong(words[5]), Long.parseLong(words[6]), Long.parseLong(words[7])),
+                new ClusterTime(
+                        Long.parseLong(words[5]),
+                        Long.parseLong(words[6]),
+                        Long.parseLong(words[7]),
+                        words.length > 8 && Boolean.parseBoolean(words[8])),
                 lines.length == 1 ? null : Place.parse(lines[1]),
                 SequenceVector.parse(words[4]),
                 Setup.parse(parts[1]));

@@ -218,8 +218,12 @@ public final class Membership implements AutoCloseable {
             // Others can only join when something was agreed on.
             var _ = log.proof();
             node.follows(null);
-            others.lead();
-            node.become(Role.PRIMARY);
+            try {
+                others.lead();
+                node.become(Role.PRIMARY);
+            } catch (IOException failed) {
+                log.depose(failed);
+            }
         }
     }
 

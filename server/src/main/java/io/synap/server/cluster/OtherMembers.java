@@ -73,6 +73,9 @@ final class OtherMembers implements AutoCloseable {
         long begin = System.nanoTime();
         Standing answer = group.ask(leader);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + 1;
+        if (answer.time().guessed()) {
+            throw new IOException(leader + " does not know the time of the cluster yet");
+        }
         follow(leader, answer.time(), millis);
         return answer;
     }
@@ -83,8 +86,16 @@ final class OtherMembers implements AutoCloseable {
         }
     }
 
-    /** This member leads, and does not follow the time of another one any more. */
-    synchronized void lead() {
+    /**
+     * This member leads, and does not follow the time of another one any more.
+     *
+     * @throws IOException if it does not know the time of the cluster, and the others do not answer
+     */
+    synchronized void lead() throws IOException {
+        FirstTime.learn(
+                node.time(),
+                group.others(leadership.self()),
+                other -> group.ask(other.name()).time());
         node.time().lead(node.engine().time());
     }
 

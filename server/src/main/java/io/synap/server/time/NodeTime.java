@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  * and replies are converted by the difference.
  *
  * <p>The members of a cluster have one time, that of their leader, and it continues when another one leads. Their clients see a
- * common clock instead of the leader's wall clock. It also continues, and then approaches that wall clock slowly.
+ * common clock instead of the leader's wall clock. It also continues, and then approaches that wall clock slowly. After a
+ * restart of its machine a member can only guess that time, until it has followed a leader or asked the others.
  */
 public final class NodeTime {
     private static final Logger LOG = LoggerFactory.getLogger(NodeTime.class);
@@ -68,6 +69,9 @@ public final class NodeTime {
     private @Nullable Long leaderAheadMillis;
     /** When the common clock has last approached the wall clock; guarded by this. */
     private long approachedNanos;
+    /** Whether this member has its time from the wall clock, and not from the cluster; guarded by this. */
+    private boolean guessed;
+
     /** What was stored; confined to the thread that calls {@link #watch}, like the next one. */
     private KeptTime kept = KeptTime.NONE;
 
@@ -92,6 +96,7 @@ public final class NodeTime {
                 && before.boot().equals(clocks.boot());
         long now = sameBoot ? before.bootedMillis() + read.uptimeMillis() : wallMillis - before.wallAheadMillis();
         startMillis = Math.max(now, lastMillis);
+        guessed = isMember && !sameBoot;
         // Both clocks start their milliseconds at the same moments.
         startNanos = read.nanos()
                 - Duration.between(Instant.ofEpochMilli(wallMillis), read.wall())
@@ -161,7 +166,7 @@ public final class NodeTime {
 
     /** What the other members of the cluster are told. */
     public synchronized ClusterTime told() {
-        return new ClusterTime(now(), wallAheadMillis, shownAheadMillis);
+        return new ClusterTime(now(), wallAheadMillis, shownAheadMillis, guessed);
     }
 
     /**
@@ -174,6 +179,7 @@ public final class NodeTime {
         move(Math.clamp(now, leader.stateMillis(), leader.stateMillis() + agoMillisMax) - now);
         leaderAheadMillis = leader.wallAheadMillis();
         shownAheadMillis = leader.shownAheadMillis();
+        guessed = false;
     }
 
     /**
@@ -184,6 +190,7 @@ public final class NodeTime {
     public synchronized void lead(long lastMillis) {
         move(Math.max(0, lastMillis - now()));
         leaderAheadMillis = null;
+        guessed = false;
     }
 
     private synchronized void move(long millis) {
@@ -247,7 +254,7 @@ public final class NodeTime {
             tellDifference(aheadOfClusterMillis());
         }
         KeptTime present = present();
-        if (present.differenceMillis(kept) >= STEP_MILLIS_MIN) {
+        if (present.differenceMillis(kept) >= STEP_MILLIS_MIN || !present.boot().equals(kept.boot())) {
             keep(present);
         }
     }
@@ -266,7 +273,8 @@ public final class NodeTime {
     }
 
     private synchronized KeptTime present() {
-        return new KeptTime(clocks.boot(), bootedMillis, wallAheadMillis, shownAheadMillis);
+        // Without the boot, the next start knows that the time is still a guess.
+        return new KeptTime(guessed ? "" : clocks.boot(), bootedMillis, wallAheadMillis, shownAheadMillis);
     }
 
     private void keep(KeptTime present) {

@@ -68,6 +68,8 @@ class ClusterHistoryTest {
         members.awaitOnAll("ready", "yes");
         Jobs.create(members, leader);
         Events.create(members, leader);
+        Countdown.create(members, leader);
+        Countdown countdown = new Countdown();
         Registers registers = new Registers();
         Jobs jobs = new Jobs();
         Events events = new Events();
@@ -84,7 +86,8 @@ class ClusterHistoryTest {
                 jobs::use,
                 jobs::use,
                 events::use,
-                events::use);
+                events::use,
+                countdown::use);
         List<Thread> clients = new ArrayList<>();
         for (ClusterLoad.Use each : uses) {
             Random random = new Random(SEED + 1 + clients.size());
@@ -105,7 +108,7 @@ class ClusterHistoryTest {
                 jobs.size(),
                 events.size());
         try (RespClient client = members.connect(leader, 0)) {
-            for (ClusterLoad each : List.of(registers, jobs, events)) {
+            for (ClusterLoad each : List.of(registers, jobs, events, countdown)) {
                 assertThat(each.verify(client)).as("-Dsynap.seed=%d", SEED).isEmpty();
                 assertThat(each.size()).isPositive();
             }

@@ -191,6 +191,23 @@ final class NodeTimeTest {
     }
 
     @Test
+    void afterARebootTheTimeOfAMemberIsAGuessUntilItHearsALeader() {
+        NodeTime before = member(machine, KeptTime.NONE);
+        before.lead(0);
+        before.watch();
+        assertThat(member(machine, machine.kept).told().guessed()).isFalse();
+
+        machine.startAgain(HOUR);
+        assertThat(member(machine, machine.kept).told().guessed()).isTrue();
+        NodeTime again = member(machine, machine.kept);
+        assertThat(again.told().guessed()).as("after another start").isTrue();
+
+        again.follow(new ClusterTime(NOON + HOUR, 0, 0), 0);
+        again.watch();
+        assertThat(member(machine, machine.kept).told().guessed()).isFalse();
+    }
+
+    @Test
     void theTimeOfTheLeaderIsAsOldAsItsAnswer() {
         NodeTime first = member(machine, KeptTime.NONE);
         first.follow(new ClusterTime(NOON - 50, 0, 0), 100);

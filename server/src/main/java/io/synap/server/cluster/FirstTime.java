@@ -1,0 +1,82 @@
+package io.synap.server.cluster;
+
+import io.synap.replication.clock.ClusterTime;
+import io.synap.replication.consensus.Member;
+import io.synap.server.time.NodeTime;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the time of the cluster for a leader that has only guessed it. A wall clock that is fast would otherwise end leases and times to
+ * live early. No state.
+ */
+final class FirstTime {
+    /** Asks a member for its time; it waits for a limited time. */
+    @FunctionalInterface
+    interface Question {
+        ClusterTime ask(Member other) throws IOException;
+    }
+
+    /** A time, and when it was told. */
+    private record Answer(ClusterTime time, long nanos) {
+        Answer(ClusterTime time) {
+            this(time, System.nanoTime());
+        }
+
+        ClusterTime at(long laterNanos) {
+            long millis = time.stateMillis() + TimeUnit.NANOSECONDS.toMillis(laterNanos - nanos);
+            return new ClusterTime(millis, time.wallAheadMillis(), time.shownAheadMillis());
+        }
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(FirstTime.class);
+
+    private FirstTime() {}
+
+    /**
+     * Replaces a guess by the time of the first member that knows it. If none does, the middle one of the guesses counts, and of two
+     * the earlier one.
+     *
+     * @throws IOException if no majority answers
+     */
+    static void learn(NodeTime own, List<Member> others, Question question) throws IOException {
+        if (own.told().guessed()) {
+            own.follow(choose(new Answer(own.told()), others, question).at(System.nanoTime()), 0);
+        }
+    }
+
+    private static Answer choose(Answer own, List<Member> others, Question question) throws IOException {
+        CompletionService<Answer> answers = new ExecutorCompletionService<>(Thread::startVirtualThread);
+        for (Member each : others) {
+            var _ = answers.submit(() -> new Answer(question.ask(each)));
+        }
+        List<Answer> guesses = new ArrayList<>(List.of(own));
+        for (int i = 0; i < others.size(); i++) {
+            try {
+                Answer answer = answers.take().get();
+                if (!answer.time().guessed()) {
+                    return answer;
+                }
+                guesses.add(answer);
+            } catch (ExecutionException away) {
+                LOG.debug("a member does not tell its time", away);
+            } catch (InterruptedException stopping) {
+                Thread.currentThread().interrupt();
+                throw new IOException("the server is stopping", stopping);
+            }
+        }
+        if (2 * guesses.size() <= others.size() + 1) {
+            throw new IOException("it does not know the time of the cluster, and no majority answers");
+        }
+        guesses.sort(Comparator.comparingLong(each -> each.at(own.nanos()).stateMillis()));
+        return guesses.get((guesses.size() - 1) / 2);
+    }
+}
