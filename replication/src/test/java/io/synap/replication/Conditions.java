@@ -12,10 +12,15 @@ public final class Conditions {
 
     /** Returns when the condition is true, and fails if it is not within half a minute. */
     public static void awaitTrue(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_MAX);
+        awaitTrue(SECONDS_MAX, condition);
+    }
+
+    /** As above, for what takes longer. */
+    public static void awaitTrue(long secondsMax, BooleanSupplier condition) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(secondsMax);
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("timeout after " + SECONDS_MAX + " s");
+                throw new AssertionError("timeout after " + secondsMax + " s");
             }
             LockSupport.parkNanos(1_000_000);
         }

@@ -1,6 +1,7 @@
 package io.synap.replication.consensus;
 
 import io.synap.replication.files.FileStore;
+import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.AgreedLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -91,8 +92,10 @@ final class AgreedState extends BaseStateMachine {
         this.kept = Place.of(files, directory);
         this.reached = kept;
         Place place = kept;
-        if (place != null) {
-            log.continueAfter(place.executed(), place.number());
+        if (place == null) {
+            log.continueAfter(0, 0, SequenceVector.ZERO);
+        } else {
+            log.continueAfter(place.executed(), place.number(), place.sequences());
         }
     }
 
@@ -123,7 +126,7 @@ final class AgreedState extends BaseStateMachine {
         long needless = Math.min(keep(), EntryFile.lastOld(directory.resolve(Place.FOLDER), KEPT_BYTES, KEPT_ENTRIES));
         if (needless >= 0) {
             // Ratis logs a failure, and the next call deletes these too.
-            var _ = getServer().join().getDivision(getGroupId()).getRaftLog().purge(needless);
+            var _ = division().getRaftLog().purge(needless);
         }
     }
 
@@ -147,7 +150,7 @@ final class AgreedState extends BaseStateMachine {
         byte[] content = entry.getStateMachineLogEntry().getLogData().toByteArray();
         try {
             if (log.agreed(entry.getTerm(), content, replayer) && log.isBetweenRecords()) {
-                reached = new Place(entry.getTerm(), entry.getIndex(), log.term(), log.number());
+                reached = new Place(entry.getTerm(), entry.getIndex(), log.term(), log.number(), log.reached());
             }
             unkeptBytes += Math.max(content.length, ENTRY_BYTES_MIN);
             if (unkeptBytes >= UNKEPT_BYTES_MAX) {
@@ -203,19 +206,15 @@ final class AgreedState extends BaseStateMachine {
     @Override
     public void notifyLeaderReady() {
         leads = true;
-        office.leads(term());
+        office.leads(division().getInfo().getCurrentTerm());
     }
 
-    private long term() {
-        return getServer()
-                .thenApply(server -> {
-                    try {
-                        return server.getDivision(getGroupId()).getInfo().getCurrentTerm();
-                    } catch (IOException gone) {
-                        throw new UncheckedIOException(gone);
-                    }
-                })
-                .join();
+    private RaftServer.Division division() {
+        try {
+            return getServer().join().getDivision(getGroupId());
+        } catch (IOException gone) {
+            throw new UncheckedIOException(gone);
+        }
     }
 
     @Override
@@ -258,9 +257,11 @@ final class AgreedState extends BaseStateMachine {
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId group, RaftPeerId leader) {
         boolean self = leader != null && leader.equals(getId());
-        if (leads && !self) {
+        if (self) {
+            Readiness.expect(division());
+        } else if (leads) {
             office.deposed();
-        } else if (!self) {
+        } else {
             office.follows(leader == null ? null : Member.name(leader));
         }
     }

@@ -3,6 +3,7 @@ package io.synap.replication.consensus;
 import io.synap.replication.damage.DamagedException;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.files.TextFile;
+import io.synap.replication.history.SequenceVector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,16 +16,23 @@ import org.jspecify.annotations.Nullable;
  * @param index the entry's index
  * @param executed the term in which the last operations were executed
  * @param number the number of the last entry in that term
+ * @param sequences those after the entry; null if they are not known
  */
-public record Place(long term, long index, long executed, long number) {
+public record Place(
+        long term,
+        long index,
+        long executed,
+        long number,
+        @Nullable SequenceVector sequences) {
     static final String NAME = "AGREED";
     /** The folder of a data directory for the entries and votes of the cluster. */
     static final String FOLDER = "consensus";
 
     /** The place of data that is older than the cluster. */
-    static final Place FIRST = new Place(0, 0, 0, 0);
+    static final Place FIRST = new Place(0, 0, 0, 0, null);
 
     private static final String TITLE = "synap-agreed 1\n";
+    private static final String SEQUENCES = "sequences ";
 
     /** Whether a directory belongs to a member of a cluster. */
     public static boolean isMember(Path directory) {
@@ -52,11 +60,15 @@ public record Place(long term, long index, long executed, long number) {
     /** Parses the format of {@link #print}. */
     static Place parse(String text) {
         String[] lines = text.split("\n", -1);
-        return new Place(value(lines[0]), value(lines[1]), value(lines[2]), value(lines[3]));
+        SequenceVector sequences = lines.length > 4 && lines[4].startsWith(SEQUENCES)
+                ? SequenceVector.parse(lines[4].substring(SEQUENCES.length()))
+                : null;
+        return new Place(value(lines[0]), value(lines[1]), value(lines[2]), value(lines[3]), sequences);
     }
 
     String print() {
-        return "term %d\nindex %d\nexecuted %d\nnumber %d\n".formatted(term, index, executed, number);
+        return "term %d\nindex %d\nexecuted %d\nnumber %d\n".formatted(term, index, executed, number)
+                + (sequences == null ? "" : SEQUENCES + sequences + "\n");
     }
 
     private static long value(String line) {

@@ -8,7 +8,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -26,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  *  8  i64  its number in that term, from 1
  * 16  the records in the format of the log, without checksums
  * </pre>
+ *
+ * <p>All members ignore an entry as a whole if its number or its sequences do not follow, or if it was agreed on in another term. Its
+ * author is deposed.
  *
  * <p>A leader that loses its office may have executed operations that nobody agrees on, so its state must be loaded again, and the
  * instance never leads again. One that resigns has none, and can go on.
@@ -48,7 +50,7 @@ public final class AgreedLog implements Journal, Closeable {
 
     static final int ENTRY_BYTES_MAX = 1 << 20;
     static final int HEADER_BYTES = 16;
-    private static final int UNDER_WAY_MAX = 4;
+    static final int UNDER_WAY_MAX = 4;
     /**
      * The longest useful lease: half of the time that members wait before an election. Members reject candidates while they hear
      * the leader, but a candidate that was paused after it had asked can still be elected.
@@ -63,6 +65,7 @@ public final class AgreedLog implements Journal, Closeable {
     private volatile long leaseNanos;
     private final LogFailure failure = new LogFailure();
     private final LogInput input;
+    private final AgreedEntries entries;
     private final List<SyncListener> listeners = new CopyOnWriteArrayList<>();
     private final ArrayDeque<Proposed> underWay = new ArrayDeque<>(); // guarded by itself
 
@@ -85,16 +88,6 @@ public final class AgreedLog implements Journal, Closeable {
 
     private volatile boolean closed;
 
-    // Confined to the thread of agreed.
-    private final RecordStream records = new RecordStream();
-    private final RecordBuilder record = new RecordBuilder();
-    private final long[] logged;
-    private Consumer<StateCheck> checks = check -> {};
-    private volatile long term;
-    private volatile long number;
-    private volatile SequenceVector agreedSequences;
-    private volatile long agreedTime;
-
     /**
      * @param sequences what the log contains
      * @param leaseNanos for how long after the proposal of an entry the leader answers reads without another one; 0 for never
@@ -104,8 +97,7 @@ public final class AgreedLog implements Journal, Closeable {
         this.leaseNanosMax = leaseNanos;
         this.leaseNanos = leaseNanos;
         this.input = new LogInput(options, failure);
-        this.logged = sequences.toArray();
-        this.agreedSequences = sequences;
+        this.entries = new AgreedEntries(log, sequences);
     }
 
     // --- The leader ---
@@ -117,9 +109,9 @@ public final class AgreedLog implements Journal, Closeable {
         }
         leaseEndNanos = System.nanoTime();
         // A member that was asked to take over can still do so.
-        leaseNanos = inTerm == term && number > 0 ? 0 : leaseNanosMax;
+        leaseNanos = inTerm == term() && number() > 0 ? 0 : leaseNanosMax;
         // A member that has resigned can lead again in the same term, if no other one could.
-        long last = inTerm == term ? number : 0;
+        long last = inTerm == term() ? number() : 0;
         leadingTerm = inTerm;
         held = 0;
         collector = new EntryCollector(input, ENTRY_BYTES_MAX);
@@ -152,7 +144,7 @@ public final class AgreedLog implements Journal, Closeable {
 
     /** Sets who compares this member's state with that of the leader, before the first call of {@link #agreed}. */
     public void onCheck(Consumer<StateCheck> comparison) {
-        checks = comparison;
+        entries.onCheck(comparison);
     }
 
     /**
@@ -272,71 +264,20 @@ public final class AgreedLog implements Journal, Closeable {
             depose(new IllegalStateException("another member leads"));
             return false;
         }
-        if (executedIn != term) {
-            // What a leader has not completed is given up with its term.
-            records.clear();
-            term = executedIn;
-            number = 0;
-        }
-        if (executedIn != inTerm || itsNumber != number + 1) {
-            // An earlier entry of that leader is missing, so nothing that it has executed later may count.
+        if (!entries.accept(inTerm, executedIn, itsNumber, entry)) {
             if (own) {
                 depose(new IllegalStateException("an operation was not agreed on"));
             }
             return true;
         }
-        number = itsNumber;
-        records.add(entry, HEADER_BYTES);
-        Consumer<StateCheck> comparison = own ? check -> agreedTime = check.time() : this::compare;
-        while (records.next(record, shard -> logged[shard], comparison)) {
-            awaitRoom(record.bytes());
-            if (own) {
-                var _ = log.append(record);
-            } else {
-                replayer.replay(record);
-            }
-            agreedTime = record.time();
-            for (int i = 0; i < record.count(); i++) {
-                logged[record.shard(i)] = record.sequence(i);
-            }
-        }
-        log.nudge();
-        agreedSequences = SequenceVector.of(logged);
+        entries.apply(own ? null : replayer);
         if (own) {
-            release();
+            release(itsNumber);
         }
         return true;
     }
 
-    private void compare(StateCheck check) {
-        agreedTime = check.time();
-        // After a restart the state can have later operations already.
-        if (check.sequence() == logged[check.shard()]) {
-            checks.accept(check);
-        }
-    }
-
-    private void awaitRoom(long bytes) throws IOException {
-        while (!log.hasRoom(bytes)) {
-            if (log.failed()) {
-                throw new IOException("the log has failed", log.failure());
-            }
-            if (log.isStepped()) {
-                log.step();
-                continue;
-            }
-            CountDownLatch room = new CountDownLatch(1);
-            log.whenRoom(room::countDown);
-            try {
-                var _ = room.await(IDLE_NANOS, TimeUnit.NANOSECONDS);
-            } catch (InterruptedException stopping) {
-                Thread.currentThread().interrupt();
-                throw new IOException("the server is stopping", stopping);
-            }
-        }
-    }
-
-    private void release() {
+    private void release(long number) {
         Proposed agreedOn;
         synchronized (underWay) {
             agreedOn = underWay.remove();
@@ -359,25 +300,33 @@ public final class AgreedLog implements Journal, Closeable {
         }
     }
 
-    /** Sets where the entries continue that {@link #agreed} is given, before the first one. */
-    public void continueAfter(long executedInTerm, long lastNumber) {
-        term = executedInTerm;
-        number = lastNumber;
+    /**
+     * Sets where the entries continue that {@link #agreed} is given, before the first one.
+     *
+     * @param lastSequences those after the last entry, see {@link #reached}
+     */
+    public void continueAfter(long executedInTerm, long lastNumber, @Nullable SequenceVector lastSequences) {
+        entries.continueAfter(executedInTerm, lastNumber, lastSequences);
+    }
+
+    /** The sequences after the last entry; null if they are not known. After a start the log can contain more. */
+    public @Nullable SequenceVector reached() {
+        return entries.reached();
     }
 
     /** The term in which the last operations were executed. */
     public long term() {
-        return term;
+        return entries.term();
     }
 
     /** The number of the last entry in that term. */
     public long number() {
-        return number;
+        return entries.number();
     }
 
     /** The leader's time of the last operation or check that was applied; 0 if there was none since the start. */
     public long time() {
-        return agreedTime;
+        return entries.time();
     }
 
     /** Waits until the own log is durable. */
@@ -387,13 +336,13 @@ public final class AgreedLog implements Journal, Closeable {
 
     /** Whether the last entry ended with a complete record, so that the own log contains everything up to it. */
     public boolean isBetweenRecords() {
-        return records.isEmpty();
+        return entries.isBetweenRecords();
     }
 
     /** Everything up to these sequences was agreed on, and appended to the own log. */
     @Override
     public SequenceVector sequences() {
-        return agreedSequences;
+        return entries.sequences();
     }
 
     // --- The journal ---
@@ -482,7 +431,7 @@ public final class AgreedLog implements Journal, Closeable {
     public void close() {
         closed = true;
         stopProposing();
-        records.close();
+        entries.close();
     }
 
     /** Gives up the memory of a closed log, which no thread may use any more. */

@@ -7,6 +7,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.function.Consumer;
 import java.util.function.IntToLongFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Puts records together that arrive from another server in pieces of any size. Confined to one thread. */
@@ -73,6 +74,17 @@ public final class RecordStream implements Closeable {
             }
         }
         return false;
+    }
+
+    /** Whether all complete records pass a test, in their order. They remain for {@link #next}. */
+    boolean allMatch(RecordBuilder target, Predicate<RecordBuilder> test) throws IOException {
+        long first = read;
+        boolean all = true;
+        while (all && next(target, shard -> -1, check -> {})) {
+            all = test.test(target);
+        }
+        read = first;
+        return all;
     }
 
     private static boolean take(long record, long length, RecordBuilder target, IntToLongFunction present)

@@ -104,7 +104,7 @@ final class AgreedStateTest {
             apply();
         }
         assertThat(state.keep()).isEqualTo(index).isGreaterThan(2);
-        assertThat(Place.of(files, TestNode.DIRECTORY)).isEqualTo(new Place(TERM, index, TERM, index));
+        assertThat(Place.of(files, TestNode.DIRECTORY)).isEqualTo(new Place(TERM, index, TERM, index, log.sequences()));
     }
 
     @Test

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Three members, their clients, and a model of how a majority agrees, in one thread. Leaders are deposed, entries are refused, lost,
- * late, or kept by the next leader, and members crash. The seed decides everything, so a run can be repeated exactly.
+ * late, misnumbered, or kept by the next leader, and members crash. The seed decides everything, so a run can be repeated exactly.
  *
  * <p>It checks all the time that members that have agreed on the same operations have the same content, and that what a client was
  * shown was agreed on and is never missing in what a later client is shown.
@@ -230,6 +230,11 @@ final class AgreementSimulation implements AutoCloseable {
         } else {
             member.deposed = true;
         }
+    }
+
+    /** By how much an error of a leader's memory changes the sequence of an operation; mostly 0. */
+    int errorOfSequence() {
+        return random.nextInt(100) == 0 ? 1 - 2 * random.nextInt(2) : 0;
     }
 
     // --- Checks ---

@@ -286,7 +286,8 @@ final class SimulatedMember {
         try {
             shard.apply(target, world.now(), outcome, ValueSink.NONE);
             if (outcome.applied()) {
-                positions[index] = log().append(index, shard.sequence(), shard.time(), target, length);
+                long sequence = shard.sequence() + world.errorOfSequence();
+                positions[index] = log().append(index, sequence, shard.time(), target, length);
                 world.executed(serves, index, shard.sequence(), shard.digest());
                 waiting.add(new Awaited(serves, index, shard.sequence(), positions[index], 0));
             }

@@ -25,13 +25,18 @@ final class StandingTest {
                 "pass",
                 3,
                 new ClusterTime(4, -5, 6, hasPlace),
-                hasPlace ? new Place(7, 8, 9, 10) : null,
+                hasPlace ? new Place(7, 8, 9, 10, SequenceVector.ZERO) : null,
                 SequenceVector.ZERO,
                 SETUP);
         String text = standing.print();
         assertThat(Standing.parse(text)).isEqualTo(standing);
         assertThat(Standing.parse(text.replaceFirst("\n", " added\n").replace(" 4 3\n", " 4 3 added\n")))
                 .isEqualTo(standing);
+    }
+
+    @Test
+    void aPlaceOfAnEarlierVersionHasNoSequences() {
+        assertThat(Place.parse("term 7\nindex 8\nexecuted 9\nnumber 10\n")).isEqualTo(new Place(7, 8, 9, 10, null));
     }
 
     @Test

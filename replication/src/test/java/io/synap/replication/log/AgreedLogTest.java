@@ -15,6 +15,7 @@ import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +26,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A leader and a follower; the test decides what they agree on, and when. */
 final class AgreedLogTest {
@@ -191,6 +194,60 @@ final class AgreedLogTest {
         assertThat(leader.agree(TERM, lost)).isFalse();
         assertThat(leader.log.synced()).isLessThan(first);
         assertThat(leader.log.proof()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 3})
+    void anEntryWhoseSequencesDoNotFollowIsIgnoredAsAWhole(long wrong) throws Exception {
+        agreeUntil(leader.write(1, "a", 10));
+        long safe = leader.log.synced();
+        byte[] entry = joined(misnumbered(2, 1), misnumbered(1, wrong));
+        byte[] later = misnumbered(3, 1);
+        ByteBuffer.wrap(later).putLong(Long.BYTES, leader.log.number() + 2);
+
+        assertThat(follower.agree(TERM, entry)).isTrue();
+        assertThat(follower.agree(TERM, later)).isTrue();
+        assertThat(leader.agree(TERM, entry)).isTrue();
+
+        assertThat(follower.log.sequences().total()).isEqualTo(1);
+        assertThat(leader.log.sequences().total()).isEqualTo(1);
+        assertThat(leader.log.synced()).isEqualTo(safe);
+        assertThat(leader.log.proof()).as("it is deposed").isEqualTo(Long.MAX_VALUE);
+
+        follower.log.lead(TERM + 1, proposed::add);
+        long position = follower.write(1, "b", 10);
+        follower.agree(TERM + 1, next());
+        assertThat(follower.log.synced()).isEqualTo(position);
+    }
+
+    /** The entry of a leader that executes an operation with any sequence. */
+    private byte[] misnumbered(int shard, long sequence) throws InterruptedException {
+        int length = OperationCodec.encode(Operations.set("key", new byte[1]), leader.buffer.address());
+        var _ = leader.log.append(shard, sequence, 1, leader.buffer.address(), length);
+        leader.log.nudge();
+        return next();
+    }
+
+    /** The first entry with the records of both. */
+    private static byte[] joined(byte[] first, byte[] second) {
+        int more = second.length - AgreedLog.HEADER_BYTES;
+        return ByteBuffer.allocate(first.length + more)
+                .put(first)
+                .put(second, AgreedLog.HEADER_BYTES, more)
+                .array();
+    }
+
+    @Test
+    void aMemberStopsIfItAloneHasIgnoredAnEntry() throws InterruptedException {
+        leader.write(1, "a", 10);
+        leader.agree(TERM, next());
+
+        assertThatThrownBy(() -> {
+                    for (int i = 0; i < AgreedLog.UNDER_WAY_MAX; i++) {
+                        agreeUntil(leader.write(1, "b", 10));
+                    }
+                })
+                .hasMessageContaining("start it with an empty folder");
     }
 
     @Test

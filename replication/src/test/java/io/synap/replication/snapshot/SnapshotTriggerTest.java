@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /** Automatic snapshots. */
@@ -64,6 +65,23 @@ final class SnapshotTriggerTest {
                 agreed.set(true);
             }
             assertThat(taken.join().sequences().total()).isPositive();
+        }
+    }
+
+    @Test
+    void aSnapshotIsListedOnceWhatWasAgreedOnLateIsSynced() throws IOException {
+        try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
+            Snapshotter snapshots = node.persistence().snapshots();
+            AtomicLong agreed = new AtomicLong();
+            // The log of a member gets operations after the image was written.
+            snapshots.showOnly(shown -> {
+                agreed.set(node.set(2, "key", new byte[1]));
+                return true;
+            });
+
+            snapshots.snapshotNow().join();
+
+            assertThat(node.log().synced()).isGreaterThanOrEqualTo(agreed.get()).isPositive();
         }
     }
 

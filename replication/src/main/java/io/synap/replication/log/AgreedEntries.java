@@ -1,0 +1,194 @@
+package io.synap.replication.log;
+
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.replication.history.SequenceVector;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which of the agreed entries count, and gives their records to the state and the log of a member. Confined to the thread that
+ * applies entries; any thread can ask how far it is.
+ *
+ * <p>All members must decide alike, also one that applies entries again after a start, when its state has later operations already. So
+ * only the entries before decide, and never the state.
+ */
+final class AgreedEntries implements Closeable {
+    private static final Logger LOG = LoggerFactory.getLogger(AgreedEntries.class);
+    private static final long ROOM_SECONDS = 1;
+
+    private final OperationLog log;
+    private final RecordStream records = new RecordStream();
+    private final RecordBuilder record = new RecordBuilder();
+    /** What the log contains. */
+    private final long[] logged;
+
+    private Consumer<StateCheck> checks = check -> {};
+    /** The sequences after the last entry; null until the entries have reached the state, if they were not stored. */
+    private volatile @Nullable SequenceVector reached;
+
+    private volatile long term;
+    private volatile long number;
+    private volatile SequenceVector sequences;
+    private volatile long time;
+
+    /** @param sequences what the log contains */
+    AgreedEntries(OperationLog log, SequenceVector sequences) {
+        this.log = log;
+        this.logged = sequences.toArray();
+        this.sequences = sequences;
+        this.reached = sequences;
+    }
+
+    void continueAfter(long executedIn, long lastNumber, @Nullable SequenceVector lastSequences) {
+        term = executedIn;
+        number = lastNumber;
+        reached = lastSequences;
+    }
+
+    void onCheck(Consumer<StateCheck> comparison) {
+        checks = comparison;
+    }
+
+    /**
+     * Takes the next entry. If it does not count, no later one of its term does.
+     *
+     * @return whether it counts, so that {@link #apply} must follow
+     * @throws IOException if the entry is malformed, or if the other members count what this one has ignored
+     */
+    boolean accept(long inTerm, long executedIn, long itsNumber, byte[] entry) throws IOException {
+        if (executedIn != term) {
+            // What a leader has not completed is given up with its term.
+            records.clear();
+            term = executedIn;
+            number = 0;
+        }
+        if (executedIn == inTerm && itsNumber > number + AgreedLog.UNDER_WAY_MAX) {
+            // A leader gets so far only if it has counted the next entry.
+            throw new IOException(
+                    "this member lacks operations that the others have agreed on; start it with an empty folder"
+                            + " (--data)");
+        }
+        if (executedIn != inTerm || itsNumber != number + 1) {
+            return false;
+        }
+        records.add(entry, AgreedLog.HEADER_BYTES);
+        SequenceVector before = reached;
+        if (before != null) {
+            long[] after = before.toArray();
+            if (!records.allMatch(record, each -> follows(each, after))) {
+                LOG.error(
+                        "an entry of the leader of term {} is ignored: its operations do not follow those before",
+                        term);
+                records.clear();
+                return false;
+            }
+            reached = SequenceVector.of(after);
+        }
+        number = itsNumber;
+        return true;
+    }
+
+    /** Advances the sequences by a record; false if one of its operations is not the next of its shard. */
+    private static boolean follows(RecordBuilder record, long[] sequences) {
+        for (int i = 0; i < record.count(); i++) {
+            int shard = record.shard(i);
+            if (record.sequence(i) != EncodedOperation.sequenceAfter(sequences[shard], record.operation(i))) {
+                return false;
+            }
+            sequences[shard] = record.sequence(i);
+        }
+        return true;
+    }
+
+    /**
+     * Applies the complete records that the state does not have yet.
+     *
+     * @param replayer null if this member has executed them, so that only its log lacks them
+     */
+    void apply(AgreedLog.@Nullable Replayer replayer) throws IOException {
+        Consumer<StateCheck> comparison = replayer == null ? check -> time = check.time() : this::compare;
+        boolean advanced = false;
+        while (records.next(record, shard -> logged[shard], comparison)) {
+            awaitRoom(record.bytes());
+            if (replayer == null) {
+                var _ = log.append(record);
+            } else {
+                replayer.replay(record);
+            }
+            time = record.time();
+            for (int i = 0; i < record.count(); i++) {
+                logged[record.shard(i)] = record.sequence(i);
+            }
+            advanced = true;
+        }
+        log.nudge();
+        sequences = SequenceVector.of(logged);
+        if (advanced && reached == null) {
+            reached = sequences;
+        }
+    }
+
+    private void compare(StateCheck check) {
+        time = check.time();
+        // After a restart the state can have later operations already.
+        if (check.sequence() == logged[check.shard()]) {
+            checks.accept(check);
+        }
+    }
+
+    private void awaitRoom(long bytes) throws IOException {
+        while (!log.hasRoom(bytes)) {
+            if (log.failed()) {
+                throw new IOException("the log has failed", log.failure());
+            }
+            if (log.isStepped()) {
+                log.step();
+                continue;
+            }
+            CountDownLatch room = new CountDownLatch(1);
+            log.whenRoom(room::countDown);
+            try {
+                var _ = room.await(ROOM_SECONDS, TimeUnit.SECONDS);
+            } catch (InterruptedException stopping) {
+                Thread.currentThread().interrupt();
+                throw new IOException("the server is stopping", stopping);
+            }
+        }
+    }
+
+    long term() {
+        return term;
+    }
+
+    long number() {
+        return number;
+    }
+
+    @Nullable
+    SequenceVector reached() {
+        return reached;
+    }
+
+    SequenceVector sequences() {
+        return sequences;
+    }
+
+    long time() {
+        return time;
+    }
+
+    boolean isBetweenRecords() {
+        return records.isEmpty();
+    }
+
+    @Override
+    public void close() {
+        records.close();
+    }
+}

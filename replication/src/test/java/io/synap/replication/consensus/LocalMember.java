@@ -1,0 +1,102 @@
+package io.synap.replication.consensus;
+
+import static io.synap.replication.Conditions.awaitTrue;
+
+import io.synap.protocol.operation.OperationCodec;
+import io.synap.replication.Operations;
+import io.synap.replication.TestNode;
+import io.synap.replication.files.DiskFiles;
+import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.AgreedLog;
+import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.RecordBuilder;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A member in this process that reaches the others by loopback. The test decides what it does when it is elected. Thread-safe. */
+final class LocalMember extends SilentOffice implements AutoCloseable {
+    private static final int SHARD = 1;
+    private static final LogOptions LOG = new LogOptions(FsyncPolicy.OS, 64 << 10, 1 << 10, 4, 1 << 20, 1 << 20, 1_000);
+
+    final String name;
+    final AgreedLog log;
+    final Consensus consensus;
+    /** Why it has to load its state again. */
+    final CompletableFuture<Throwable> deposed = new CompletableFuture<>();
+
+    /** The term in which it is ready to lead; 0 if it is not. */
+    volatile long term;
+    /** The leader that it follows. */
+    volatile @Nullable String leader;
+    /** It applies no operation of another member before this is complete. */
+    volatile CompletableFuture<Boolean> mayApply = CompletableFuture.completedFuture(true);
+
+    private final TestNode node;
+
+    LocalMember(List<Member> members, String name, Path folder) throws IOException {
+        this.name = name;
+        node = new TestNode(folder.resolve(name), new DiskFiles(), TestNode.options(FsyncPolicy.OS), 1);
+        log = new AgreedLog(node.log(), LOG, SequenceVector.ZERO, 0);
+        log.onDeposed(deposed::complete);
+        consensus = Consensus.start(
+                new Group(members, null),
+                name,
+                "127.0.0.1",
+                false,
+                node.persistence().source(1),
+                log,
+                this::replay,
+                this,
+                place -> SimulatedMember.standing(place, log));
+    }
+
+    private void replay(RecordBuilder record) {
+        var _ = mayApply.join();
+        var _ = log.appendReplayed(record);
+    }
+
+    /** Proposes the next operation; returns the position that a client would wait for. */
+    long write() {
+        awaitTrue(() -> log.hasRoom(100));
+        try (NativeBuffer buffer = new NativeBuffer(100)) {
+            int length = OperationCodec.encode(Operations.set("key", new byte[1]), buffer.address());
+            long position = log.append(SHARD, operations() + 1, 1, buffer.address(), length);
+            log.nudge();
+            return position;
+        }
+    }
+
+    /** How many operations were agreed on. */
+    long operations() {
+        return log.sequences().total();
+    }
+
+    @Override
+    public void leads(long inTerm) {
+        term = inTerm;
+    }
+
+    @Override
+    public void follows(@Nullable String other) {
+        term = 0;
+        leader = other;
+    }
+
+    @Override
+    public void deposed() {
+        term = 0;
+    }
+
+    @Override
+    public void close() throws IOException {
+        mayApply.complete(true);
+        consensus.close();
+        log.close();
+        node.close();
+    }
+}

@@ -1,0 +1,162 @@
+package io.synap.replication.consensus;
+
+import static io.synap.replication.Conditions.awaitTrue;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** How the term of a leader begins and ends, with three members and real elections. */
+@EnabledIfSystemProperty(
+        named = "synap.cluster",
+        matches = "all",
+        disabledReason = "it takes long; see CONTRIBUTING.md")
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
+final class TermsTest {
+    private static final long WAIT_SECONDS = 20;
+    private static final int WRITES = 10;
+
+    private final List<LocalMember> members = new ArrayList<>();
+
+    @BeforeEach
+    void start(@TempDir Path folder) throws IOException {
+        List<Member> listed;
+        try (ServerSocket a = free();
+                ServerSocket b = free();
+                ServerSocket c = free()) {
+            listed = List.of(member("a", a), member("b", b), member("c", c));
+        }
+        for (Member each : listed) {
+            members.add(new LocalMember(listed, each.name(), folder));
+        }
+    }
+
+    private static ServerSocket free() throws IOException {
+        return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    }
+
+    private static Member member(String name, ServerSocket port) {
+        return new Member(name, "127.0.0.1:" + port.getLocalPort());
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        for (LocalMember each : members) {
+            each.close();
+        }
+    }
+
+    /** Waits until a member is ready to lead after a term, and the others follow it. */
+    private LocalMember awaitLeader(long afterTerm) {
+        AtomicReference<LocalMember> ready = new AtomicReference<>();
+        awaitTrue(() -> {
+            members.stream().filter(each -> each.term > afterTerm).forEach(ready::set);
+            LocalMember found = ready.get();
+            return found != null && members.stream().allMatch(each -> each == found || found.name.equals(each.leader));
+        });
+        return Objects.requireNonNull(ready.get());
+    }
+
+    private LocalMember next(LocalMember member) {
+        return members.get((members.indexOf(member) + 1) % members.size());
+    }
+
+    private static void writeAgreed(LocalMember leader) {
+        long position = leader.write();
+        awaitTrue(() -> leader.log.synced() >= position);
+    }
+
+    private void handOverToNext(LocalMember leader) throws Exception {
+        assertThat(leader.log.resign(TimeUnit.SECONDS.toMillis(WAIT_SECONDS))).isTrue();
+        awaitTrue(() -> isHandedOver(leader));
+        leader.log.follow();
+    }
+
+    @Test
+    void aRefusedEntryEndsTheTerm() throws Exception {
+        LocalMember leader = awaitLeader(0);
+        // It has not noticed that another member leads.
+        LocalMember former = next(leader);
+        former.log.lead(leader.term - 1, former.consensus);
+
+        long position = former.write();
+
+        assertThat(former.deposed.get(WAIT_SECONDS, TimeUnit.SECONDS)).hasMessage("the members refuse an entry");
+        assertThat(former.log.synced()).isLessThan(position);
+        assertThat(former.log.hasRoom(1)).isFalse();
+    }
+
+    @Test
+    void aSuccessfulReplyMakesNothingSafe() throws Exception {
+        LocalMember leader = awaitLeader(0);
+        // It was elected again after it had executed the operation, so the entry is taken, and ignored by all.
+        leader.log.lead(leader.term - 1, leader.consensus);
+
+        long position = leader.write();
+
+        assertThat(leader.deposed.get(WAIT_SECONDS, TimeUnit.SECONDS)).hasMessage("an operation was not agreed on");
+        // The reply is there when another member has taken over.
+        awaitTrue(() -> isHandedOver(leader));
+        assertThat(leader.log.synced()).isLessThan(position);
+        assertThat(members).allMatch(each -> each.operations() == 0);
+    }
+
+    private boolean isHandedOver(LocalMember leader) {
+        try {
+            return leader.consensus.handOver(next(leader).name);
+        } catch (IOException failed) {
+            throw new AssertionError(failed);
+        }
+    }
+
+    /** Members remember the replies to a client, and would give them for other entries with the same numbers. */
+    @Test
+    void theEntriesOfALeaderAreNotTakenForThoseOfTheOneBefore() throws Exception {
+        LocalMember first = awaitLeader(0);
+        long term = first.term;
+        first.log.lead(term, first.consensus);
+        for (int i = 0; i < WRITES; i++) {
+            writeAgreed(first);
+        }
+        handOverToNext(first);
+
+        LocalMember second = awaitLeader(term);
+        second.log.lead(second.term, second.consensus);
+        for (int i = 0; i < WRITES; i++) {
+            writeAgreed(second);
+        }
+
+        awaitTrue(() -> members.stream().allMatch(each -> each.operations() == 2 * WRITES));
+    }
+
+    @Test
+    void aLeaderThatDoesNotBecomeReadyLetsAnotherOneLead() throws Exception {
+        LocalMember first = awaitLeader(0);
+        long term = first.term;
+        first.log.lead(term, first.consensus);
+        LocalMember stuck = next(first);
+        stuck.mayApply = new CompletableFuture<>();
+        writeAgreed(first);
+
+        handOverToNext(first);
+
+        // It can be elected again, and has its time anew.
+        LocalMember third = next(stuck);
+        awaitTrue(120, () -> first.term > term || third.term > term);
+        assertThat(stuck.operations()).isZero();
+    }
+}
