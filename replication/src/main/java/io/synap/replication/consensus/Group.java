@@ -75,6 +75,7 @@ public final class Group {
     private static final TimeDuration CHANGE_TIME_MAX = TimeDuration.valueOf(10, TimeUnit.SECONDS);
 
     private final @Nullable Tls tls;
+    private final Handshakes handshakes = new Handshakes();
     private volatile RaftGroup raft;
 
     public Group(List<Member> members, @Nullable Tls tls) {
@@ -169,6 +170,17 @@ public final class Group {
             GrpcConfigKeys.TLS.setConf(parameters, config);
         }
         return parameters;
+    }
+
+    /** Warns if the others cannot accept the certificate of this server: then it cannot ask itself either. */
+    public void checkCertificate(Member self) {
+        try {
+            if (tls != null) {
+                var _ = new Group(List.of(self), tls).find(self);
+            }
+        } catch (IOException away) {
+            LOG.debug("this server does not answer itself", away);
+        }
     }
 
     /** What a member says about itself. */
@@ -332,8 +344,14 @@ public final class Group {
 
     private <T> T ask(String name, TimeDuration patience, Question<T> question) throws IOException {
         try (RaftClient client = client(name, patience)) {
-            return question.ask(client);
+            T answer = question.ask(client);
+            handshakes.answered(name);
+            return answer;
+        } catch (IOException away) {
+            handshakes.failed(name, away);
+            throw away;
         } catch (RuntimeException away) { // the transport throws these
+            handshakes.failed(name, away);
             throw new IOException(name + " does not answer", away);
         }
     }

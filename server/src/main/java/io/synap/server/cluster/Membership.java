@@ -3,6 +3,7 @@ package io.synap.server.cluster;
 import io.synap.replication.consensus.ClusterStatus;
 import io.synap.replication.consensus.Consensus;
 import io.synap.replication.consensus.Group;
+import io.synap.replication.consensus.Member;
 import io.synap.replication.consensus.Office;
 import io.synap.replication.consensus.Place;
 import io.synap.replication.consensus.Setup;
@@ -101,8 +102,9 @@ public final class Membership implements AutoCloseable {
     public void start() throws IOException {
         String self = leadership.self();
         // Before the cluster's own list of members replaces that of the configuration.
-        leadership.add(new Leadership.Server(
-                self, parts.group().member(self).host(), parts.clientPorts().get(), leadership.pass()));
+        Member own = parts.group().member(self);
+        leadership.add(
+                new Leadership.Server(self, own.host(), parts.clientPorts().get(), leadership.pass()));
         log.onDeposed(reason -> change(() -> resign(reason)));
         consensus = Consensus.start(
                 parts.group(),
@@ -119,6 +121,9 @@ public final class Membership implements AutoCloseable {
                 && node.time().now() - log.time() < AGE_MILLIS_MAX
                 && !comparison.hasFailed());
         comparison.start();
+        Thread.ofVirtual()
+                .name("synap-certificate-check")
+                .start(() -> parts.group().checkCertificate(own));
         others.start();
     }
 

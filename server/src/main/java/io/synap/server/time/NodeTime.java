@@ -170,11 +170,14 @@ public final class NodeTime {
     }
 
     /**
-     * Takes over the time of the leader.
+     * Takes over the time of the leader, unless that has only guessed it yet.
      *
      * @param agoMillisMax for how long it may have been on its way
      */
     public synchronized void follow(ClusterTime leader, long agoMillisMax) {
+        if (leader.guessed()) {
+            return;
+        }
         long now = now();
         move(Math.clamp(now, leader.stateMillis(), leader.stateMillis() + agoMillisMax) - now);
         leaderAheadMillis = leader.wallAheadMillis();

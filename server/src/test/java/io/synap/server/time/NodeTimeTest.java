@@ -202,6 +202,9 @@ final class NodeTimeTest {
         NodeTime again = member(machine, machine.kept);
         assertThat(again.told().guessed()).as("after another start").isTrue();
 
+        again.follow(new ClusterTime(NOON + 5 * HOUR, 0, 0, true), 0);
+        assertThat(again.told()).as("after the guess of a leader").isEqualTo(new ClusterTime(NOON + HOUR, 0, 0, true));
+
         again.follow(new ClusterTime(NOON + HOUR, 0, 0), 0);
         again.watch();
         assertThat(member(machine, machine.kept).told().guessed()).isFalse();

@@ -1,0 +1,42 @@
+package io.synap.replication.consensus;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Explains why a member seems to be away if the reason is a certificate. Thread-safe. */
+final class Handshakes {
+    private static final Logger LOG = LoggerFactory.getLogger(Handshakes.class);
+    private static final int CAUSES_MAX = 20;
+
+    /** The members that a warning has named, and that have not answered since. */
+    private final Set<String> refused = ConcurrentHashMap.newKeySet();
+
+    void answered(String member) {
+        refused.remove(member);
+    }
+
+    /** A member does not answer. */
+    void failed(String member, Throwable failure) {
+        Stream.iterate(failure, each -> each != null, Throwable::getCause)
+                .limit(CAUSES_MAX)
+                .filter(SSLException.class::isInstance)
+                .findFirst()
+                .ifPresent(reason -> warn(member, reason));
+    }
+
+    private void warn(String member, Throwable reason) {
+        if (refused.add(member)) {
+            LOG.warn(
+                    "the connection to the member {} fails because of a certificate: {}. All members need"
+                        + " tls.replication, and a valid tls.certificate that names their host in cluster.nodes and is"
+                        + " signed by an authority in the tls.primary_ca of the others; correct that, and start the"
+                        + " member again",
+                    member,
+                    reason.getMessage());
+        }
+    }
+}
