@@ -62,8 +62,13 @@ public final class ClusterCommands {
             if (!led) {
                 run.output().note("the cluster has no leader; a majority of the members has to run");
             }
-            if (members.size() % 2 == 0) {
-                run.output().note("an even number of members survives no more failures than one member less");
+            long voters = members.stream()
+                    .filter(each -> !each.get("role").text().equals("spare"))
+                    .count();
+            if (voters % 2 == 0) {
+                run.output()
+                        .note("an even number of members survives no more failures than one member less; add or"
+                                + " remove one");
             }
         }
         boolean complete =

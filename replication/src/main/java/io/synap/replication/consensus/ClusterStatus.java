@@ -28,7 +28,9 @@ public record ClusterStatus(String leader, long term, List<State> members) {
         /** It votes, and counts for the majority. */
         VOTER,
         /** It only receives the data. */
-        LEARNER
+        LEARNER,
+        /** It is a replica of a member, and can take the place of a voter. */
+        SPARE
     }
 
     /**
@@ -36,8 +38,9 @@ public record ClusterStatus(String leader, long term, List<State> members) {
      *
      * @param answers whether it has answered the server that asks, or the leader during the last seconds
      * @param behind how many of the entries that were agreed on it has not applied; -1 if that is not known
+     * @param silentMillis for how long it has not answered the leader; 0 if that is not known
      */
-    public record State(Member member, Role role, boolean answers, long behind) {}
+    public record State(Member member, Role role, boolean answers, long behind, long silentMillis) {}
 
     private static final long LEADER_SILENT_MILLIS_MAX = 3_000;
     /** The longest election timeout: a new leader begins as if all members had answered so long ago. */
@@ -53,7 +56,7 @@ public record ClusterStatus(String leader, long term, List<State> members) {
     /** The members that vote. */
     public List<Member> voters() {
         return members.stream()
-                .filter(each -> each.role() != Role.LEARNER)
+                .filter(each -> each.role() == Role.LEADER || each.role() == Role.VOTER)
                 .map(State::member)
                 .toList();
     }
@@ -63,9 +66,13 @@ public record ClusterStatus(String leader, long term, List<State> members) {
         return voters().stream().filter(each -> !each.name().equals(name)).toList();
     }
 
-    /** The voters and a further one. */
-    public List<Member> with(Member further) {
-        return Stream.concat(voters().stream(), Stream.of(further)).toList();
+    /** The same status with these spares after the members. */
+    public ClusterStatus with(List<Spare> spares) {
+        return new ClusterStatus(
+                leader,
+                term,
+                Stream.concat(members.stream(), spares.stream().map(Spare::state))
+                        .toList());
     }
 
     /** Who can lead instead of the leader, those with the newest data first. */
@@ -105,9 +112,11 @@ public record ClusterStatus(String leader, long term, List<State> members) {
     private static State state(
             RaftPeerProto peer, Role role, GroupInfoReply best, Collection<GroupInfoReply> replies, long agreed) {
         String name = Member.name(peer);
-        boolean heard = best.getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-                .anyMatch(each -> Member.name(each.getId()).equals(name)
-                        && each.getLastRpcElapsedTimeMs() < MEMBER_SILENT_MILLIS_MAX);
+        OptionalLong silent = best.getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+                .filter(each -> Member.name(each.getId()).equals(name))
+                .mapToLong(ServerRpcProto::getLastRpcElapsedTimeMs)
+                .min();
+        boolean heard = silent.orElse(Long.MAX_VALUE) < MEMBER_SILENT_MILLIS_MAX;
         OptionalLong applied = replies.stream()
                 .filter(each -> isOf(each, name))
                 .mapToLong(each -> each.getLogInfoProto().getApplied().getIndex())
@@ -121,7 +130,8 @@ public record ClusterStatus(String leader, long term, List<State> members) {
                 new Member(name, peer.getAddress()),
                 role,
                 heard || applied.isPresent(),
-                reached < 0 ? -1 : Math.max(0, agreed - reached));
+                reached < 0 ? -1 : Math.max(0, agreed - reached),
+                silent.orElse(0));
     }
 
     private static String leader(RoleInfoProto role) {

@@ -12,8 +12,6 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -58,8 +56,6 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
     static final String READ_BYTES_MAX = "3MB";
 
     private static final int OUTSTANDING_APPENDS_MAX = 4;
-    private static final int COMPARISONS = 15;
-    private static final long CHECK_SECONDS = 2;
     private static final String REMOVED = "consensus-removed";
     /** Where Ratis keeps the entry with the last list of members. */
     private static final String MEMBERS = "current/raft-meta.conf";
@@ -74,16 +70,15 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
     private volatile ClientId client = ClientId.randomId();
 
     private final AtomicLong calls = new AtomicLong();
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private final Attendance attendance;
     private @Nullable Joining joining;
-    /** The last that were logged. Confined to the thread that checks. */
-    private List<String> strangers = List.of();
 
-    private Consensus(AgreedLog log, Group group, AgreedState state, RaftServer server) {
+    private Consensus(AgreedLog log, Group group, AgreedState state, RaftServer server, Attendance attendance) {
         this.state = state;
         this.log = log;
         this.group = group;
         this.server = server;
+        this.attendance = attendance;
     }
 
     /**
@@ -100,6 +95,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
             String name,
             String host,
             boolean keepsData,
+            Seat seat,
             Source data,
             AgreedLog log,
             AgreedLog.Replayer replayer,
@@ -108,54 +104,74 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
             throws IOException {
         Path directory = data.directory();
         RaftGroupId id = idOf(directory);
-        Place place = Place.of(data.files(), directory);
-        boolean isOlder = place == null || place.equals(Place.FIRST);
-        if (id == null && isOlder && data.sequences().total() > 0) {
-            if (!keepsData) {
-                throw new IOException(
-                        directory + " has data from before the cluster; start with an empty folder (--data),"
-                                + " or let the cluster begin with this data (cluster.keep_data)");
-            }
-            Joining.ensureNew(group, name);
-            Place.FIRST.keep(data.files(), directory);
-            place = Place.FIRST;
-            LOG.info("the cluster begins with the data of this server");
-        }
+        Place place = placeOf(data, id, keepsData, group, name);
         // Others join when they have a copy of what lies before the first entry.
         boolean alone = Place.FIRST.equals(place);
+        boolean entered = id != null && seat.isJoining();
         Member self = group.member(name);
-        AgreedState state = new AgreedState(group, log, data.files(), directory, replayer, office, standing);
+        Reception reception = new Reception(office);
+        AgreedState state = new AgreedState(group, log, data.files(), directory, replayer, reception, standing);
         RaftServer.Builder builder = RaftServer.newBuilder()
                 .setServerId(self.id())
                 .setParameters(group.parameters())
                 .setProperties(properties(directory, host, self))
                 .setStateMachine(state)
                 .setOption(id == null ? StartupOption.FORMAT : StartupOption.RECOVER);
+        long last = -1;
         if (id != null) {
             group.is(id);
-            EntryFile.repair(directory.resolve(Place.FOLDER), place == null ? -1 : place.index());
+            last = EntryFile.repair(directory.resolve(Place.FOLDER), place == null ? -1 : place.index());
         }
         if (id != null || alone) {
-            builder.setGroup(alone ? group.only(self) : group.raft());
+            // The list of the configuration would let a server vote that has not been added yet.
+            builder.setGroup(group.only(entered ? List.of() : alone ? List.of(self) : group.founders()));
         }
-        Consensus started = new Consensus(log, group, state, builder.build());
+        RaftServer server = builder.build();
+        Attendance attendance = new Attendance(group, server, seat, office, reception);
+        Consensus started = new Consensus(log, group, state, server, attendance);
         try {
-            started.server.start();
             if (id != null) {
+                attendance.ensureComplete(last);
+            }
+            server.start();
+            if (id != null && !entered) {
                 started.learnMembers(id, self, office);
             }
         } catch (IOException | RuntimeException failed) {
-            started.server.close();
+            server.close();
             throw failed;
         }
-        Thread.ofVirtual().name("synap-cluster-check").start(() -> started.check(office, id != null || alone));
-        if (id == null && !alone) {
-            Joining.Entry founder = founded -> started.found(founded, data);
-            Setup setup = standing.apply(null).setup();
-            started.joining = new Joining(group, self, place != null, setup, office, founder, started::enter);
+        attendance.start(id != null || alone);
+        if (entered || (id == null && !alone)) {
+            Joining.Start from =
+                    entered ? Joining.Start.ENTERED : place == null ? Joining.Start.EMPTY : Joining.Start.COPIED;
+            Joining.Entries entries = new Joining.Entries(founded -> started.found(founded, data), started::enter);
+            started.joining =
+                    new Joining(group, self, from, standing.apply(null).setup(), seat, office, attendance, entries);
             started.joining.start();
+        } else {
+            attendance.seated();
         }
         return started;
+    }
+
+    /** The place of a directory; the first one if the cluster begins with its data. */
+    private static @Nullable Place placeOf(
+            Source data, @Nullable RaftGroupId id, boolean keepsData, Group group, String name) throws IOException {
+        Place place = Place.of(data.files(), data.directory());
+        boolean isOlder = place == null || place.equals(Place.FIRST);
+        if (id != null || !isOlder || data.sequences().total() == 0) {
+            return place;
+        }
+        if (!keepsData) {
+            throw new IOException(
+                    data.directory() + " has data from before the cluster; start with an empty folder (--data),"
+                            + " or let the cluster begin with this data (cluster.keep_data)");
+        }
+        Joining.ensureNew(group, name);
+        Place.FIRST.keep(data.files(), data.directory());
+        LOG.info("the cluster begins with the data of this server");
+        return Place.FIRST;
     }
 
     /** The cluster's own list of members counts, and not that of the configuration, which can be older. */
@@ -172,57 +188,13 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         }
         group.has(members);
         if (!members.isEmpty()
+                && !attendance.isReplaced()
                 && members.stream().noneMatch(each -> each.getId().equals(server.getId()))) {
             String names =
                     members.stream().map(each -> Member.name(each.getId())).collect(Collectors.joining(", "));
             office.failed(new IOException("this server was removed from the cluster of " + names
                     + ", or has the folder of another server; start it with its own folder, or with an empty one"
                     + " (--data)"));
-        }
-    }
-
-    /**
-     * Checks that this member still takes part: Ratis can stop by itself, for example without memory, and nobody is told. If the
-     * member belongs to a cluster, it also looks for members of another one for some time, because they can start later.
-     */
-    private void check(Office office, boolean belongs) {
-        try {
-            for (int i = 0; !closing.await(CHECK_SECONDS, TimeUnit.SECONDS); i++) {
-                if (belongs && i < COMPARISONS) {
-                    compareClusters();
-                }
-                if (hasStopped() && closing.getCount() > 0) {
-                    throw new IOException("this member has stopped to take part in the cluster");
-                }
-            }
-        } catch (InterruptedException stopping) {
-            Thread.currentThread().interrupt();
-        } catch (IOException failed) {
-            office.failed(failed);
-        }
-    }
-
-    /** @throws IOException if most members belong to another cluster, so that this server has the wrong folder */
-    private void compareClusters() throws IOException {
-        List<String> found = group.strangers(Member.name(server.getId()));
-        if (2 * found.size() > group.raft().getPeers().size()) {
-            throw new IOException("the folder of this server belongs to another cluster than "
-                    + String.join(" and ", found) + "; start it with its own folder, or with an empty one (--data)");
-        }
-        if (!found.isEmpty() && !found.equals(strangers)) {
-            LOG.warn("{} and this server have the folders of different clusters", String.join(", ", found));
-        }
-        strangers = found;
-    }
-
-    private boolean hasStopped() {
-        try {
-            return server.getDivision(group.raft().getGroupId())
-                    .getInfo()
-                    .getLifeCycleState()
-                    .isClosingOrClosed();
-        } catch (IOException notFounded) {
-            return false;
         }
     }
 
@@ -266,11 +238,15 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
                 .setConfigurationEntry(RaftConfigurationProto.newBuilder()
                         .addAllPeers(ProtoUtils.toRaftPeerProtos(Group.peers(status.voters()))))
                 .build();
-        Path file =
-                directory.resolve(Place.FOLDER).resolve(id.getUuid().toString()).resolve(MEMBERS);
+        Path file = folder(directory, id).resolve(MEMBERS);
         try (OutputStream out = new AtomicFileOutputStream(file.toFile())) {
             entry.writeTo(out);
         }
+    }
+
+    /** Where a directory has the entries and votes of its cluster. */
+    static Path folder(Path directory, RaftGroupId id) {
+        return directory.resolve(Place.FOLDER).resolve(id.getUuid().toString());
     }
 
     /** The number of the cluster that a directory belongs to; null if it belongs to none. */
@@ -399,7 +375,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         if (started != null) {
             started.close();
         }
-        closing.countDown();
+        attendance.close();
         server.close();
         LOG.debug("left the cluster");
     }

@@ -53,21 +53,26 @@ final class EntryFile {
      *
      * @param folder where Ratis keeps its files
      * @param applied the last entry that the data directory contains; -1 for none
+     * @return the last entry that the data directory or the files contain; -1 for none
      * @throws DamagedException if an entry was changed after it was written
      */
-    static void repair(Path folder, long applied) throws IOException {
+    static long repair(Path folder, long applied) throws IOException {
         List<Path> open;
         try (Stream<Path> files = Files.find(
                 folder, DEPTH, (path, _) -> path.getFileName().toString().startsWith(OPEN))) {
             open = files.toList();
         }
+        long last = Math.max(applied, lastOld(folder, 0, 0));
         for (Path each : open) {
             long first = Long.parseLong(each.getFileName().toString().substring(OPEN.length()));
-            if (first + new EntryFile(each).repair(applied - first) <= applied) {
+            long next = first + new EntryFile(each).repair(applied - first);
+            last = Math.max(last, next - 1);
+            if (next <= applied) {
                 LOG.info("{} is not needed any more, because this server has a copy of later data", each);
                 Files.delete(each);
             }
         }
+        return last;
     }
 
     /** The last entry of the newest file after which there are at least so many bytes or entries; -1 if there is none. */

@@ -70,7 +70,7 @@ public final class Group {
     static final String DIFFERS = "differs ";
 
     private static final long ANSWER_MILLIS_MAX = 1_000;
-    private static final TimeDuration REPLY_TIME_MAX = TimeDuration.valueOf(3, TimeUnit.SECONDS);
+    static final TimeDuration REPLY_TIME_MAX = TimeDuration.valueOf(3, TimeUnit.SECONDS);
     /** A new member has to catch up in this time, and another leader has to be found. */
     private static final TimeDuration CHANGE_TIME_MAX = TimeDuration.valueOf(10, TimeUnit.SECONDS);
 
@@ -92,7 +92,7 @@ public final class Group {
                 .toList();
     }
 
-    private List<Member> members() {
+    List<Member> members() {
         return members(raft.getPeers());
     }
 
@@ -106,6 +106,11 @@ public final class Group {
     /** The member that chooses the number of a new cluster. */
     String founder() {
         return members().getFirst().name();
+    }
+
+    /** The members that found a new cluster. Further ones stand by. */
+    List<Member> founders() {
+        return members().stream().limit(Seat.VOTERS_MAX).toList();
     }
 
     RaftGroup raft() {
@@ -131,9 +136,9 @@ public final class Group {
         return strangers;
     }
 
-    /** The same cluster with one member, which others join later. */
-    RaftGroup only(Member first) {
-        return RaftGroup.valueOf(raft.getGroupId(), peers(List.of(first)));
+    /** The same cluster with some of the members; others join later. */
+    RaftGroup only(List<Member> first) {
+        return RaftGroup.valueOf(raft.getGroupId(), peers(first));
     }
 
     /** The cluster has this number; its members are not known yet. */
@@ -146,6 +151,11 @@ public final class Group {
         if (!members.isEmpty()) {
             raft = RaftGroup.valueOf(raft.getGroupId(), members);
         }
+    }
+
+    /** The cluster has the voters of this status. For a server that does not receive its entries. */
+    public void has(ClusterStatus status) {
+        has(peers(status.voters()));
     }
 
     /** The members except one. */
@@ -201,15 +211,34 @@ public final class Group {
         return new GroupLink(client(name, CHANGE_TIME_MAX), member(name).id());
     }
 
+    /** The spares that report to a leader. */
+    public List<Spare> spares(String leader) throws IOException {
+        return Spare.parse(consult(leader, Spare.QUESTION));
+    }
+
+    /** Asks a member about other servers. The answer is empty if its version does not know the question. */
+    String consult(String name, String question) throws IOException {
+        return ask(name, client -> consult(client, member(name), question));
+    }
+
+    static String consult(RaftClient client, Member member, String question) throws IOException {
+        Message request = Message.valueOf(GroupLink.PREFIX.toStringUtf8() + Reception.PREFIX + question);
+        // A member that has just started answers too, although it knows of no entry that was agreed on.
+        String answer = send(client, member, request, -1);
+        return answer.startsWith(Reception.PREFIX) ? answer.substring(Reception.PREFIX.length()) : "";
+    }
+
     private String ask(String name, Message request, TimeDuration patience) throws IOException {
-        return ask(name, patience, client -> {
-            RaftClientReply reply =
-                    client.io().sendStaleRead(request, 0, member(name).id());
-            if (!reply.isSuccess()) {
-                throw new IOException(name + " refuses: " + reason(reply), reply.getException());
-            }
-            return reply.getMessage().getContent().toStringUtf8();
-        });
+        return ask(name, patience, client -> send(client, member(name), request, 0));
+    }
+
+    /** @param agreedMin the member refuses unless it knows that this entry was agreed on */
+    static String send(RaftClient client, Member member, Message request, long agreedMin) throws IOException {
+        RaftClientReply reply = client.io().sendStaleRead(request, agreedMin, member.id());
+        if (!reply.isSuccess()) {
+            throw new IOException(member.name() + " refuses: " + reason(reply), reply.getException());
+        }
+        return reply.getMessage().getContent().toStringUtf8();
     }
 
     private static String reason(RaftClientReply reply) {
@@ -226,8 +255,12 @@ public final class Group {
      * @throws IOException if none answers
      */
     public ClusterStatus status() throws IOException {
+        return status(members());
+    }
+
+    ClusterStatus status(List<Member> some) throws IOException {
         List<CompletableFuture<@Nullable GroupInfoReply>> asked =
-                members().stream().map(this::askAside).toList();
+                some.stream().map(this::askAside).toList();
         List<GroupInfoReply> answers = new ArrayList<>();
         for (CompletableFuture<@Nullable GroupInfoReply> each : asked) {
             GroupInfoReply answer = each.join();
@@ -275,7 +308,7 @@ public final class Group {
         if (!exists && peers.isEmpty()) {
             return Stage.NONE;
         }
-        if (!exists && !members(peers).equals(members())) {
+        if (!exists && !members(peers).equals(founders())) {
             throw new OtherListException(member.name());
         }
         is(found.getGroup().getGroupId());
@@ -322,7 +355,7 @@ public final class Group {
     }
 
     @FunctionalInterface
-    private interface Question<T> {
+    interface Question<T> {
         T ask(RaftClient client) throws IOException;
     }
 
@@ -338,7 +371,7 @@ public final class Group {
         }
     }
 
-    private RaftClient client(String member, TimeDuration patience) {
+    RaftClient client(String member, TimeDuration patience) {
         RaftProperties properties = new RaftProperties();
         RaftClientConfigKeys.Rpc.setRequestTimeout(properties, patience);
         return RaftClient.newBuilder()

@@ -3,9 +3,11 @@ package io.synap.replication.consensus;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroup;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,8 +26,17 @@ final class Joining implements AutoCloseable {
         void enter(RaftGroup group) throws IOException;
     }
 
-    /** More would make every write slower, and not much safer. */
-    private static final int VOTERS_MAX = 5;
+    /** @param founder is used instead of the entry if the cluster is new */
+    record Entries(Entry founder, Entry entry) {}
+
+    /** How far the folder of this server has come. */
+    enum Start {
+        EMPTY,
+        /** It has a copy of the data of another member. */
+        COPIED,
+        /** It also accepts the entries of the leader; the server was stopped while it joined. */
+        ENTERED
+    }
 
     private static final long LOOK_MILLIS = 200;
     private static final long AGAIN_MILLIS = 3_000;
@@ -37,8 +48,9 @@ final class Joining implements AutoCloseable {
     private final boolean copied;
     private final Setup setup;
     private final Office office;
-    private final Entry founder;
-    private final Entry entry;
+    private final Seat seat;
+    private final Attendance attendance;
+    private final Entries entries;
     private final long begin = System.nanoTime();
     private final CountDownLatch closing = new CountDownLatch(1);
     private long pauseMillis = LOOK_MILLIS;
@@ -50,18 +62,24 @@ final class Joining implements AutoCloseable {
 
     private String warned = "";
 
-    /**
-     * @param copied whether this server has a copy of the data of another member
-     * @param founder is used instead of the entry if the cluster is new
-     */
-    Joining(Group group, Member self, boolean copied, Setup setup, Office office, Entry founder, Entry entry) {
+    Joining(
+            Group group,
+            Member self,
+            Start from,
+            Setup setup,
+            Seat seat,
+            Office office,
+            Attendance attendance,
+            Entries entries) {
         this.group = group;
         this.self = self;
-        this.copied = copied;
+        this.copied = from != Start.EMPTY;
+        this.entered = from == Start.ENTERED;
         this.setup = setup;
+        this.seat = seat;
         this.office = office;
-        this.founder = founder;
-        this.entry = entry;
+        this.attendance = attendance;
+        this.entries = entries;
     }
 
     /**
@@ -106,6 +124,10 @@ final class Joining implements AutoCloseable {
             while (!done && !closing.await(pauseMillis, TimeUnit.MILLISECONDS)) {
                 done = look();
             }
+            if (done) {
+                seat.taken();
+                attendance.seated();
+            }
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
         } catch (IOException | RuntimeException failed) {
@@ -117,7 +139,8 @@ final class Joining implements AutoCloseable {
     private boolean look() throws IOException {
         pauseMillis = LOOK_MILLIS;
         List<Member> away = new ArrayList<>();
-        boolean founding = group.founder().equals(self.name());
+        boolean first = group.founder().equals(self.name());
+        boolean founding = first && !seat.spare();
         for (Member other : group.others(self.name())) {
             Group.Stage found;
             try {
@@ -141,17 +164,21 @@ final class Joining implements AutoCloseable {
         if (copied || !away.isEmpty()) {
             return false;
         }
-        int members = group.raft().getPeers().size();
-        if (members > VOTERS_MAX) {
-            throw new IOException("cluster.nodes has " + members + " members, and at most " + VOTERS_MAX
-                    + " can vote; start the others as replicas (replication.follow)");
+        if (!founding && first) {
+            warn("a spare founds no cluster; start the others with a list that does not name it (cluster.nodes)");
         }
-        if (!founding) {
+        List<Member> founders = group.founders();
+        if (!founding || !founders.contains(self)) {
             return false;
         }
-        LOG.info("founding the cluster {}", group.raft());
-        warnIfEven(members);
-        founder.enter(group.raft());
+        RaftGroup founded = group.only(founders);
+        LOG.info("founding the cluster {}", founded);
+        if (seat.spare()) {
+            LOG.warn("this server votes, because the founders have it in cluster.nodes; to let it stand by, remove it"
+                    + " ('./synap cluster remove') and start it with an empty folder");
+        }
+        warnIfEven(founders.size());
+        entries.founder().enter(founded);
         return true;
     }
 
@@ -170,7 +197,10 @@ final class Joining implements AutoCloseable {
             return false;
         }
         ClusterStatus.State listed = status.member(self.name()).orElse(null);
-        if (listed != null && entered) {
+        if (listed != null && entered && listed.member().equals(self)) {
+            if (!attendance.isVoter()) {
+                return false;
+            }
             int members = status.members().size();
             LOG.info("this server is a member of the cluster, which has {}", members);
             warnIfEven(members);
@@ -182,28 +212,23 @@ final class Joining implements AutoCloseable {
             // The leader has heard it a moment ago, or a server elsewhere has the same name.
             heard = heard == 0 ? System.nanoTime() : heard;
             if (System.nanoTime() - heard > PATIENCE_NANOS) {
-                throw new IOException("the cluster has a member " + self.name() + " at "
-                        + listed.member().address() + ", which runs; give this server another name (cluster.node)");
+                throw listed.member().nameTaken();
             }
             return false;
-        }
-        if (listed == null && status.members().size() >= VOTERS_MAX) {
-            throw new IOException("the cluster has " + VOTERS_MAX + " members already, and no more can vote;"
-                    + " remove one first ('./synap cluster remove'), or use a replica (replication.follow)");
         }
         ensureUnderstood(status.leader());
         try {
             if (listed != null) {
                 LOG.info("this server has lost its data, so it does not vote until it has a copy");
+                seat.returns();
                 group.change(status.without(self.name()), status);
-            } else if (copied) {
-                if (!entered) {
-                    entry.enter(RaftGroup.valueOf(group.raft().getGroupId()));
-                    entered = true;
-                }
-                group.change(status.with(self), status);
+                return false;
+            }
+            Optional<Seat.Vacancy> vacancy = copied ? seat.vacancy(group, self.name(), status) : Optional.empty();
+            if (vacancy.isPresent()) {
+                take(vacancy.get(), status);
             } else {
-                // Then this server restarts, unless the copy cannot begin.
+                // Then this server restarts as a replica, unless the copy cannot begin.
                 office.needsCopy(status.leader());
                 pauseMillis = AGAIN_MILLIS;
             }
@@ -212,6 +237,23 @@ final class Joining implements AutoCloseable {
             pauseMillis = AGAIN_MILLIS;
         }
         return false;
+    }
+
+    /**
+     * The leader makes the change in one step, when this server has caught up, and only if the voters are still those of the status. So
+     * of two servers that want one place, the second is refused.
+     */
+    private void take(Seat.Vacancy vacancy, ClusterStatus status) throws IOException {
+        if (!entered) {
+            seat.joins();
+            entries.entry().enter(group.only(List.of()));
+            entered = true;
+        }
+        if (!vacancy.lost().isEmpty()) {
+            LOG.warn("{} has not answered the leader for too long, so this server takes its place", vacancy.lost());
+            attendance.announceReplacement(vacancy.lost(), status.leader());
+        }
+        group.change(Stream.concat(vacancy.staying().stream(), Stream.of(self)).toList(), status);
     }
 
     /** The cluster has no leader that could let this server join. */

@@ -1,5 +1,6 @@
 package io.synap.replication.consensus;
 
+import java.io.IOException;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.protocol.RaftPeerId;
 
@@ -34,6 +35,12 @@ public record Member(String name, String address) {
 
     static String name(RaftPeerProto peer) {
         return name(RaftPeerId.valueOf(peer.getId()));
+    }
+
+    /** The failure of another server that has the name of this one. */
+    public IOException nameTaken() {
+        return new IOException("the cluster has a member " + name + " at " + address
+                + ", which runs; give this server another name (cluster.node)");
     }
 
     public String host() {

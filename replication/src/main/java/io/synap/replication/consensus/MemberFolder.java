@@ -29,6 +29,15 @@ public final class MemberFolder {
         }
     }
 
+    /** The folder lacks entries that its member has confirmed, so its votes could lose acknowledged writes. */
+    static final class RolledBackException extends IOException {
+        RolledBackException(long last, long confirmed) {
+            super("the folder of this server was put back from an earlier state: it ends with entry " + last
+                    + ", and this member has confirmed entry " + confirmed
+                    + "\nStart it again when the others have a leader; it then copies their data.");
+        }
+    }
+
     private static final Logger LOG = LoggerFactory.getLogger(MemberFolder.class);
 
     private MemberFolder() {}
@@ -81,6 +90,7 @@ public final class MemberFolder {
     private static boolean isDamage(Throwable failure) {
         for (Throwable each = failure; each != null; each = each.getCause()) {
             if (each instanceof DamagedException
+                    || each instanceof RolledBackException
                     || each instanceof ChecksumException
                     || (each instanceof StartRefusedException refused && refused.isDamage())) {
                 return true;

@@ -9,6 +9,7 @@ import io.synap.replication.log.AgreedLog;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogOptions;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -24,6 +25,7 @@ final class ConsensusTest {
                             "a",
                             "127.0.0.1",
                             false,
+                            new Seat(new SimulatedFiles(), Path.of("data"), false, 0),
                             node.persistence().source(1),
                             log,
                             record -> {},

@@ -5,6 +5,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.replication.consensus.ClusterStatus;
 import io.synap.replication.consensus.Group;
 import io.synap.replication.consensus.Setup;
+import io.synap.replication.consensus.Spare;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -70,8 +71,26 @@ public final class ClusterAdmin {
                     }
                 }
             }
-            return new Overview(status, setups);
+            List<Spare> spares = spares(status);
+            spares.forEach(each -> setups.put(each.member().name(), each.setup()));
+            return new Overview(status.with(spares), setups);
         });
+    }
+
+    /** Only the leader knows them. */
+    private List<Spare> spares(ClusterStatus status) {
+        try {
+            if (status.member(status.leader())
+                    .filter(ClusterStatus.State::answers)
+                    .isPresent()) {
+                return group.spares(status.leader()).stream()
+                        .filter(each -> status.member(each.member().name()).isEmpty())
+                        .toList();
+            }
+        } catch (IOException away) {
+            LOG.debug("{} does not answer", status.leader(), away);
+        }
+        return List.of();
     }
 
     private void ask(String member, Map<String, Setup> setups) {
@@ -91,6 +110,9 @@ public final class ClusterAdmin {
     public CompletionStage<Boolean> drain(String member, long client) {
         return aside(() -> {
             ClusterStatus status = group.status();
+            if (status.member(member).isEmpty() && isSpare(status, member)) {
+                return false;
+            }
             ensureMember(status, member);
             boolean leads = status.leader().equals(member);
             if (leads) {
@@ -127,9 +149,17 @@ public final class ClusterAdmin {
         });
     }
 
-    private static void ensureMember(ClusterStatus status, String name) {
+    private boolean isSpare(ClusterStatus status, String name) {
+        return status.with(spares(status)).member(name).isPresent();
+    }
+
+    private void ensureMember(ClusterStatus status, String name) {
         if (status.member(name).isEmpty()) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the cluster has no member " + name);
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    isSpare(status, name)
+                            ? name + " is a spare; stop its server, and it leaves the list after a minute"
+                            : "the cluster has no member " + name);
         }
     }
 

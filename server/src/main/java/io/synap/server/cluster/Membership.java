@@ -109,6 +109,7 @@ public final class Membership implements AutoCloseable {
                 parts.config().node(),
                 parts.config().host(),
                 parts.config().keepData(),
+                MemberCopy.seat(parts.config(), source()),
                 source(),
                 log,
                 node::replay,

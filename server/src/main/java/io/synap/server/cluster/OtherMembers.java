@@ -5,6 +5,7 @@ import io.synap.replication.clock.ClusterTime;
 import io.synap.replication.consensus.Group;
 import io.synap.replication.consensus.Member;
 import io.synap.replication.consensus.Setup;
+import io.synap.replication.consensus.Spare;
 import io.synap.replication.consensus.Standing;
 import io.synap.server.node.FeatureLevel;
 import io.synap.server.node.Leadership;
@@ -110,6 +111,9 @@ final class OtherMembers implements AutoCloseable {
         }
         for (Member each : group.others(leadership.self())) {
             level = Math.min(level, group.ask(each.name()).setup().levelMax());
+        }
+        for (Spare each : group.spares(leadership.self())) {
+            level = Math.min(level, each.setup().levelMax());
         }
         if (!node.featureLevel().allows(level)) {
             LOG.info("all members understand feature level {}; earlier versions cannot join from here on", level);

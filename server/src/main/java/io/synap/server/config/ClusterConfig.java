@@ -35,6 +35,19 @@ public record ClusterConfig(
                 value = "false",
                 about = "Let the cluster begin with the data of this server. The other members must be empty, and copy"
                         + " it.")
-        boolean keepData) {
+        boolean keepData,
+
+        @Setting(
+                value = "false",
+                about = "Stand by as a replica, and vote only instead of a lost voter. Without it, a server stands by"
+                        + " only if five vote.")
+        boolean spare,
+
+        @Setting(
+                value = "600",
+                range = "0..2147483647",
+                about = "Seconds for which a voter has not answered the leader when this server, as a spare, replaces"
+                        + " it; at least 5 are used. 0: never.")
+        int replaceAfterSeconds) {
     static final String NAME = "[a-z0-9][a-z0-9-]{0,62}";
 }

@@ -65,12 +65,13 @@ final class ClusterWiring {
         List<Member> members =
                 config.cluster().nodes().stream().map(Member::parse).toList();
         if (members.stream().noneMatch(each -> each.name().equals(self))) {
-            throw new ConfigException(
-                    List.of("cluster.nodes: no member has the name " + self + ", which is that of cluster.node"));
+            throw new ConfigException(List.of(
+                    "cluster.nodes: no member has the name " + self + ", which is that of cluster.node; add it"));
         }
         if (members.stream().map(Member::name).distinct().count() < members.size()
                 || members.stream().map(Member::address).distinct().count() < members.size()) {
-            throw new ConfigException(List.of("cluster.nodes: two members have the same name or address"));
+            throw new ConfigException(
+                    List.of("cluster.nodes: two members have the same name or address; give each its own"));
         }
         return new Group(members, config.tls().replication() ? tls(config.tls()) : null);
     }
@@ -85,16 +86,22 @@ final class ClusterWiring {
             Supplier<ClientPorts> ports,
             Runnable restart)
             throws IOException {
-        String self = config.cluster().node();
+        Map<String, String> limits = limits(config);
         AgreedLog agreed = storage.agreed();
         if (agreed == null) {
-            MemberCopy copy = new MemberCopy(group, self, storage.node(), storage, restart);
+            MemberCopy copy = new MemberCopy(
+                    config.cluster(),
+                    group,
+                    storage.node(),
+                    storage,
+                    () -> setup(storage.node(), limits),
+                    ports.get(),
+                    restart);
             copy.start();
             // It copies the data of a member that has a leader.
             telemetry.add(families -> ClusterMetrics.leaderKnown(families, copies.isConnected()));
             return copy;
         }
-        Map<String, String> limits = limits(config);
         Membership membership = new Membership(new Membership.Parts(
                 config.cluster(),
                 group,

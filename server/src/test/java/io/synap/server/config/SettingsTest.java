@@ -81,7 +81,7 @@ class SettingsTest {
                         new ExpiryConfig(10, 200),
                         new FeedConfig(10_000, 8, 1 << 20),
                         defaultReplication(),
-                        new ClusterConfig(false, "n1", List.of(), "127.0.0.1", ReadProof.LEASE, false),
+                        new ClusterConfig(false, "n1", List.of(), "127.0.0.1", ReadProof.LEASE, false, false, 600),
                         new PresenceConfig(5_000, 10_000, 10_000),
                         new CompletionConfig(1_000, 86_400, 3_600),
                         new AuthConfig(true, Optional.empty(), Optional.empty(), 3600, 86_400, "synap-audit", 100_000),
@@ -388,6 +388,8 @@ class SettingsTest {
         others.put("cluster.host", "localhost");
         others.put("cluster.confirm", "quorum");
         others.put("cluster.keep_data", "true");
+        others.put("cluster.spare", "true");
+        others.put("cluster.replace_after_seconds", "0");
         others.put("presence.grace_millis", "0");
         others.put("presence.members_max", "20");
         others.put("presence.rooms_max", "30");

@@ -24,18 +24,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of three servers, each in a process of its own. A fourth one can join. Thread-safe, but each member is started and
+ * A cluster of three servers, each in a process of its own. Further ones can join. Thread-safe, but each member is started and
  * stopped by one thread.
  */
 final class ClusterProcesses implements AutoCloseable {
     static final int COUNT = 3;
+    private static final int COUNT_MAX = 6;
     private static final int ROLE_MILLIS_MAX = 1_000;
 
     private final Path folder;
     private final @Nullable Hosts hosts;
     private final List<Integer> ports;
     private final List<String> settings;
-    private final AtomicReferenceArray<@Nullable ServerProcess> members = new AtomicReferenceArray<>(COUNT + 1);
+    private final AtomicReferenceArray<@Nullable ServerProcess> members = new AtomicReferenceArray<>(COUNT_MAX);
 
     /** Members that reach each other by loopback. */
     ClusterProcesses(Path folder, String... settings) throws IOException {
@@ -64,9 +65,9 @@ final class ClusterProcesses implements AutoCloseable {
         return new ClusterProcesses(folder, hosts, freePorts(), settings);
     }
 
-    private static List<Integer> freePorts() throws IOException {
+    static List<Integer> freePorts() throws IOException {
         List<ServerSocket> free = new ArrayList<>();
-        for (int i = 0; i < 2 * (COUNT + 1); i++) {
+        for (int i = 0; i < 2 * COUNT_MAX; i++) {
             free.add(new ServerSocket(0));
         }
         List<Integer> ports = free.stream().map(ServerSocket::getLocalPort).toList();
@@ -85,23 +86,40 @@ final class ClusterProcesses implements AutoCloseable {
         IntStream.range(0, COUNT).parallel().forEach(this::start);
     }
 
-    /** Starts a member. The fourth one knows all, the others know the first three. */
+    /** Starts a member. It knows the first three, and those before it. */
     void start(int member) {
         start(member, List.of());
+    }
+
+    /** Starts a member with further settings, which replace the usual ones. */
+    void start(int member, String... more) {
+        start(member, List.of(), more);
+    }
+
+    /** Starts a member that has run before, on the same ports for clients. */
+    void startAgain(int member) {
+        start(
+                member,
+                "http.port=" + get(member).httpPort(),
+                "resp.port=" + get(member).respPort());
+    }
+
+    /** A member as {@code cluster.nodes} names it. */
+    String node(int member) {
+        return "n" + member + "@" + address(member) + ":" + ports.get(member);
     }
 
     /** @param before what comes before the command of the server */
     void start(int member, List<String> before, String... more) {
         List<String> all = new ArrayList<>(settings);
-        all.addAll(List.of(more));
         String nodes = IntStream.range(0, Math.max(COUNT, member + 1))
-                .mapToObj(each -> "n" + each + "@" + address(each) + ":" + ports.get(each))
+                .mapToObj(this::node)
                 .collect(Collectors.joining(",", "[", "]"));
         all.addAll(List.of(
                 "cluster.enabled=true",
                 "cluster.nodes=" + nodes,
                 "cluster.node=n" + member,
-                "replication.port=" + ports.get(COUNT + 1 + member)));
+                "replication.port=" + ports.get(COUNT_MAX + member)));
         Hosts own = hosts;
         if (own != null) {
             for (String listener : List.of("http", "resp", "replication", "cluster")) {
@@ -115,6 +133,7 @@ final class ClusterProcesses implements AutoCloseable {
                     "tls.key=" + data(member) + ".key",
                     "tls.primary_ca=" + folder.resolve("ca.crt")));
         }
+        all.addAll(List.of(more));
         members.set(
                 member,
                 ServerProcess.start(own == null ? before : own.on(member), data(member), all.toArray(String[]::new)));
@@ -134,7 +153,9 @@ final class ClusterProcesses implements AutoCloseable {
 
     /** How many members there are, or were. */
     int started() {
-        return members.get(COUNT) == null ? COUNT : COUNT + 1;
+        return (int) IntStream.range(0, COUNT_MAX)
+                .filter(each -> members.get(each) != null)
+                .count();
     }
 
     Path data(int member) {
@@ -241,6 +262,18 @@ final class ClusterProcesses implements AutoCloseable {
         return http(member, "GET", "/cluster", "");
     }
 
+    /** Waits until a member shows another one as answering, in a role such as {@code leader|voter}. */
+    void awaitShown(int byMember, int member, String role) {
+        Pattern state =
+                Pattern.compile("\"name\":\"n" + member + "\"[^}]*\"role\":\"(" + role + ")\",\"answers\":true");
+        Eventually.until(() -> state.matcher(status(byMember)).find());
+    }
+
+    /** Waits until a member has logged a text since its process was started. */
+    void awaitLog(int member, String text) {
+        Eventually.until(() -> get(member).log().contains(text));
+    }
+
     /** Waits until a member says that it leads. */
     int awaitLeader() {
         int[] leader = {-1};
@@ -299,7 +332,7 @@ final class ClusterProcesses implements AutoCloseable {
 
     @Override
     public void close() {
-        for (int i = 0; i <= COUNT; i++) {
+        for (int i = 0; i < COUNT_MAX; i++) {
             ServerProcess each = members.get(i);
             if (each != null) {
                 each.close();

@@ -126,13 +126,14 @@ public final class ServerProcess implements AutoCloseable {
                 "server",
                 "--data",
                 data.toString(),
-                "--resp-port",
-                "0",
                 "--set",
                 "replication.port=0"));
         // An option goes before a setting.
         if (Stream.of(settings).noneMatch(each -> each.startsWith("http.port="))) {
             command.addAll(List.of("--http-port", "0"));
+        }
+        if (Stream.of(settings).noneMatch(each -> each.startsWith("resp.port="))) {
+            command.addAll(List.of("--resp-port", "0"));
         }
         for (String setting : settings) {
             command.add("--set");

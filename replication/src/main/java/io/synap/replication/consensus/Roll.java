@@ -1,0 +1,124 @@
+package io.synap.replication.consensus;
+
+import io.synap.replication.damage.DamagedException;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.files.TextFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What the members remember about each other: up to which entry each has confirmed the log, and at which entry a spare has replaced
+ * it. A folder cannot tell by itself that it was put back from an earlier state, but the others can. Thread-safe. The numbers only
+ * grow, so members merge their rolls in any order.
+ */
+final class Roll {
+    /** Begins the question with which two members exchange their rolls. */
+    static final String QUESTION = "roll\n";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Roll.class);
+    private static final String NAME = "CONFIRMED";
+    private static final String TITLE = "synap-confirmed 1\n";
+    private static final String CONFIRMED = "confirmed ";
+    private static final String REPLACED = "replaced ";
+    private static final Pattern LINE = Pattern.compile("^(\\w+ \\S+) (\\d{1,18})$", Pattern.MULTILINE);
+    private static final int LINES_MAX = 256;
+
+    /** Guarded by this. */
+    private final Map<String, Long> indexes = new TreeMap<>();
+
+    /** The roll of another member. */
+    static Roll of(Group group, String member) throws IOException {
+        Roll roll = new Roll();
+        roll.exchange(group, member);
+        return roll;
+    }
+
+    /** Adds what {@link #keep} has stored. */
+    void read(FileStore files, Path folder) throws IOException {
+        try {
+            if (files.exists(folder.resolve(NAME))) {
+                merge(TextFile.read(files, folder.resolve(NAME)));
+            }
+        } catch (DamagedException damaged) {
+            LOG.warn("{} is damaged, and is written again: {}", folder.resolve(NAME), damaged.getMessage());
+        }
+    }
+
+    void keep(FileStore files, Path folder) throws IOException {
+        TextFile.write(files, folder, NAME, TITLE + print());
+    }
+
+    /** Afterwards both know what either of them knew. */
+    void exchange(Group group, String member) throws IOException {
+        merge(group.consult(member, QUESTION + print()));
+    }
+
+    /** Exchanges the roll with all other members that answer, at the same time. */
+    void exchangeWithOthers(Group group, String self) {
+        try (ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (Member other : group.others(self)) {
+                asking.execute(() -> {
+                    try {
+                        exchange(group, other.name());
+                    } catch (IOException away) {
+                        LOG.debug("{} does not answer", other.name(), away);
+                    }
+                });
+            }
+        }
+    }
+
+    synchronized String print() {
+        return indexes.entrySet().stream()
+                .map(each -> each.getKey() + " " + each.getValue() + "\n")
+                .collect(Collectors.joining());
+    }
+
+    /** Adds the lines of {@link #print}, and ignores others. */
+    void merge(String text) {
+        Matcher line = LINE.matcher(text);
+        while (line.find()) {
+            note(line.group(1), Long.parseLong(line.group(2)));
+        }
+    }
+
+    private synchronized void note(String subject, long index) {
+        indexes.merge(subject, index, Math::max);
+        if (indexes.size() > LINES_MAX) {
+            indexes.remove(Collections.min(indexes.entrySet(), Map.Entry.comparingByValue())
+                    .getKey());
+        }
+    }
+
+    /** A member has said that its disk has the entries up to this one, and that they are agreed on. */
+    void confirms(String member, long index) {
+        if (index >= 0) {
+            note(CONFIRMED + member, index);
+        }
+    }
+
+    /** The last entry that a member is known to have confirmed; -1 for none. */
+    synchronized long confirmed(String member) {
+        return indexes.getOrDefault(CONFIRMED + member, -1L);
+    }
+
+    /** A spare takes the place of a member now. */
+    synchronized void replace(String member) {
+        note(REPLACED + member, indexes.values().stream().reduce(0L, Math::max));
+    }
+
+    /** Whether a spare has begun to replace a member, and that member has confirmed nothing later. */
+    synchronized boolean isReplaced(String member) {
+        return indexes.getOrDefault(REPLACED + member, Long.MIN_VALUE) >= confirmed(member);
+    }
+}

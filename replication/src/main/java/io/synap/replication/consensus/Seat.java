@@ -1,0 +1,103 @@
+package io.synap.replication.consensus;
+
+import io.synap.replication.files.FileStore;
+import io.synap.replication.files.TextFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides whether a server that does not vote becomes a voter, or stands by. Files of its directory say how far it has come.
+ * Thread-safe.
+ *
+ * @param spare whether it leaves a free place to others
+ * @param replaceSeconds after how long it replaces a voter that does not answer the leader; 0 for never
+ */
+public record Seat(FileStore files, Path directory, boolean spare, int replaceSeconds) {
+    /**
+     * A place for a further voter.
+     *
+     * @param staying the voters that stay
+     * @param lost the name of the voter that is replaced; empty if the place is free
+     */
+    public record Vacancy(List<Member> staying, String lost) {}
+
+    /** Tells whether a spare has replaced this server. */
+    @FunctionalInterface
+    interface Past {
+        boolean wasReplaced() throws IOException;
+    }
+
+    /** More would make every write slower, and not much safer. */
+    static final int VOTERS_MAX = 5;
+
+    /** A new leader begins as if all members had been silent for two seconds. */
+    private static final int REPLACE_SECONDS_MIN = 5;
+
+    /** Exists from before the directory accepts entries until it has the one that makes it a voter. */
+    private static final String JOINING = "JOINING";
+    /** Exists while a voter that has lost its data is on the way back to its place. */
+    private static final String RETURNING = "RETURNING";
+
+    /**
+     * The place that this server can take now.
+     *
+     * @param status does not list this server
+     * @throws IOException if the leader does not answer
+     */
+    public Optional<Vacancy> vacancy(Group group, String self, ClusterStatus status) throws IOException {
+        return status.leader().isEmpty()
+                ? Optional.empty()
+                : vacancy(status, () -> Roll.of(group, status.leader()).isReplaced(self));
+    }
+
+    Optional<Vacancy> vacancy(ClusterStatus status, Past past) throws IOException {
+        List<Member> voters = status.voters();
+        if (voters.size() < VOTERS_MAX
+                && (has(RETURNING) || (!spare && (voters.size() % 2 == 0 || !past.wasReplaced())))) {
+            return Optional.of(new Vacancy(voters, ""));
+        }
+        // The others must be a majority before and after the change, so that nothing depends on the new voter.
+        long answering =
+                status.members().stream().filter(ClusterStatus.State::answers).count();
+        if (replaceSeconds == 0 || 2 * answering <= voters.size()) {
+            return Optional.empty();
+        }
+        long millis = TimeUnit.SECONDS.toMillis(Math.max(replaceSeconds, REPLACE_SECONDS_MIN));
+        return status.members().stream()
+                .filter(each -> !each.answers() && each.silentMillis() >= millis)
+                .max(Comparator.comparingLong(ClusterStatus.State::silentMillis))
+                .map(each -> each.member().name())
+                .map(lost -> new Vacancy(status.without(lost), lost));
+    }
+
+    boolean isJoining() throws IOException {
+        return has(JOINING);
+    }
+
+    void joins() throws IOException {
+        TextFile.write(files, directory, JOINING, "synap-joining 1\n");
+    }
+
+    /** This server gives up its place, and takes it again even if it is a spare. */
+    void returns() throws IOException {
+        TextFile.write(files, directory, RETURNING, "synap-returning 1\n");
+    }
+
+    /** This server votes. */
+    void taken() throws IOException {
+        for (String name : List.of(RETURNING, JOINING)) {
+            if (has(name)) {
+                files.delete(directory.resolve(name));
+            }
+        }
+        files.syncDirectory(directory);
+    }
+
+    private boolean has(String name) throws IOException {
+        return files.exists(directory.resolve(name));
+    }
+}
