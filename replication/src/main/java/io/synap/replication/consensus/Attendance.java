@@ -100,8 +100,11 @@ final class Attendance implements Closeable {
 
     private Optional<RaftServer.Division> division() {
         try {
-            return Optional.of(server.getDivision(group.raft().getGroupId()));
-        } catch (IOException notFounded) {
+            RaftServer.Division division = server.getDivision(group.raft().getGroupId());
+            // Ratis lists it before it has opened the log, and refuses this call until then.
+            var _ = division.getRaftLog();
+            return Optional.of(division);
+        } catch (IOException | IllegalStateException notYet) {
             return Optional.empty();
         }
     }

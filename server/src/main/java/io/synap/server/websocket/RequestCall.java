@@ -139,8 +139,14 @@ final class RequestCall extends SocketCall {
     protected void send(long position) {
         count(System.nanoTime() - startNanos());
         endSpan();
+        SynapException wrong = error;
+        if (wrong != null && connection.loop().isForNextLeader(wrong.code())) {
+            // The connection would end in a moment anyway. Without a reply, the client repeats the command on the next.
+            connection.commands().done(this);
+            connection.close(CloseCode.GOING_AWAY, "another member leads the cluster");
+            return;
+        }
         if (published) {
-            SynapException wrong = error;
             connection.commands().executed(this, wrong == null ? null : new PublishedError(wrong));
             return;
         }

@@ -154,6 +154,12 @@ public final class WebSockets implements LiveTransport {
         return loop.node().role() == Role.LOADING;
     }
 
+    /** Whether this server has refused a command only because it does not lead its cluster any more. */
+    boolean isForNextLeader(ErrorCode refusal) {
+        return (refusal == ErrorCode.STARTING || refusal == ErrorCode.READ_ONLY)
+                && loop.node().isBehindLeader();
+    }
+
     /** Runs work on a worker thread, and then the callback on the event loop. */
     <T> void runOnWorker(Callable<T> work, BiConsumer<@Nullable T, @Nullable Throwable> end) {
         loop.vertx()
