@@ -340,6 +340,24 @@ public final class Group {
      * @throws IOException if the leader refuses, or is none any more
      */
     public void change(List<Member> next, ClusterStatus present) throws IOException {
+        try {
+            propose(next, present);
+        } catch (IOException refused) {
+            // A leader of Ratis can go on sending to a member that was removed while it failed. After an attempt to add
+            // that
+            // member again, it refuses every change in this way for as long as it leads.
+            if (String.valueOf(refused.getMessage()).startsWith(IllegalStateException.class.getName())) {
+                LOG.warn(
+                        "{} cannot change the members any more, so another member has to lead",
+                        present.leader(),
+                        refused);
+                handOver(present.leader(), 0);
+            }
+            throw refused;
+        }
+    }
+
+    private void propose(List<Member> next, ClusterStatus present) throws IOException {
         var _ = ask(present.leader(), CHANGE_TIME_MAX, client -> {
             RaftClientReply reply = client.admin()
                     .setConfiguration(SetConfigurationRequest.Arguments.newBuilder()

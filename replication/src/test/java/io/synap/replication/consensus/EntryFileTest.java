@@ -153,9 +153,10 @@ final class EntryFileTest {
 
     @Test
     void entriesBeforeACopyAreRemovedIfTheNextOneIsMissing() throws IOException {
+        assertThat(EntryFile.repair(folder, -1)).isEqualTo(ENTRIES - 1);
         EntryFile.repair(folder, ENTRIES - 1);
         assertThat(read()).isEqualTo(ENTRIES);
-        EntryFile.repair(folder, ENTRIES);
+        assertThat(EntryFile.repair(folder, ENTRIES)).isEqualTo(ENTRIES);
         assertThat(file).doesNotExist();
     }
 }
