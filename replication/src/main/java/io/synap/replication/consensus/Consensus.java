@@ -1,5 +1,6 @@
 package io.synap.replication.consensus;
 
+import io.synap.replication.files.FileStore;
 import io.synap.replication.history.History;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.log.AgreedLog;
@@ -103,7 +104,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
             Function<@Nullable Place, Standing> standing)
             throws IOException {
         Path directory = data.directory();
-        RaftGroupId id = idOf(directory);
+        RaftGroupId id = idOf(data.files(), directory);
         Place place = placeOf(data, id, keepsData, group, name);
         // Others join when they have a copy of what lies before the first entry.
         boolean alone = Place.FIRST.equals(place);
@@ -222,8 +223,9 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
      *
      * @param place what the copy contains
      */
-    public static void takeMembers(Path directory, String self, Place place, ClusterStatus status) throws IOException {
-        RaftGroupId id = idOf(directory);
+    public static void takeMembers(Source data, String self, Place place, ClusterStatus status) throws IOException {
+        Path directory = data.directory();
+        RaftGroupId id = idOf(data.files(), directory);
         if (id == null) {
             return;
         }
@@ -250,9 +252,9 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
     }
 
     /** The number of the cluster that a directory belongs to; null if it belongs to none. */
-    static @Nullable RaftGroupId idOf(Path directory) throws IOException {
+    static @Nullable RaftGroupId idOf(FileStore files, Path directory) throws IOException {
         Path folder = directory.resolve(Place.FOLDER);
-        if (!Files.exists(folder)) {
+        if (!files.exists(folder)) {
             return null;
         }
         try (Stream<Path> groups = Files.list(folder)) {

@@ -56,14 +56,14 @@ public final class MemberFolder {
         if (!(moved || isDamage(failure)) || !Place.isMember(directory) || !group.continuesWithout(self)) {
             return false;
         }
-        RaftGroupId own = Consensus.idOf(directory);
+        FileStore files = new DiskFiles();
+        RaftGroupId own = Consensus.idOf(files, directory);
         if (own != null && !own.equals(group.raft().getGroupId())) {
             throw new IOException(
                     "the folder of this server belongs to another cluster; start it with its own folder, or with an"
                             + " empty one (--data)",
                     failure);
         }
-        FileStore files = new DiskFiles();
         try (Closeable _ = DataDirectory.lock(directory, files)) {
             // In this order: without its votes the member joins as a new one, and without a manifest the rest is
             // damaged.

@@ -207,7 +207,7 @@ public final class MemberCopy implements AutoCloseable {
         }
         // In this order: a place is only true for data that is on the disk.
         source().log().awaitSynced(source().log().appended());
-        Consensus.takeMembers(source().directory(), self, place, status);
+        Consensus.takeMembers(source(), self, place, status);
         place.keep(source().files(), source().directory());
         LOG.info("this server has the data of the cluster, and takes part again");
         follow(stored.following().changed("", false));
