@@ -112,10 +112,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         Member self = group.member(name);
         Reception reception = new Reception(office);
         AgreedState state = new AgreedState(group, log, data.files(), directory, replayer, reception, standing);
-        RaftServer.Builder builder = RaftServer.newBuilder()
-                .setServerId(self.id())
-                .setParameters(group.parameters())
-                .setProperties(properties(directory, host, self))
+        RaftServer.Builder builder = builder(group, self, host, directory)
                 .setStateMachine(state)
                 .setOption(id == null ? StartupOption.FORMAT : StartupOption.RECOVER);
         long last = -1;
@@ -144,16 +141,24 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         }
         attendance.start(id != null || alone);
         if (entered || (id == null && !alone)) {
-            Joining.Start from =
-                    entered ? Joining.Start.ENTERED : place == null ? Joining.Start.EMPTY : Joining.Start.COPIED;
-            Joining.Entries entries = new Joining.Entries(founded -> started.found(founded, data), started::enter);
-            started.joining =
-                    new Joining(group, self, from, standing.apply(null).setup(), seat, office, attendance, entries);
-            started.joining.start();
+            started.join(self, Joining.Start.of(entered, place != null), standing.apply(null), seat, office, data);
         } else {
             attendance.seated();
         }
         return started;
+    }
+
+    private static RaftServer.Builder builder(Group group, Member self, String host, Path directory) {
+        return RaftServer.newBuilder()
+                .setServerId(self.id())
+                .setParameters(group.parameters())
+                .setProperties(properties(directory, host, self));
+    }
+
+    private void join(Member self, Joining.Start from, Standing own, Seat seat, Office office, Source data) {
+        Joining.Entries entries = new Joining.Entries(founded -> found(founded, data), this::enter);
+        joining = new Joining(group, self, from, own.setup(), seat, office, attendance, entries);
+        joining.start();
     }
 
     /** The place of a directory; the first one if the cluster begins with its data. */

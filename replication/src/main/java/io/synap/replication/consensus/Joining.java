@@ -35,7 +35,11 @@ final class Joining implements AutoCloseable {
         /** It has a copy of the data of another member. */
         COPIED,
         /** It also accepts the entries of the leader; the server was stopped while it joined. */
-        ENTERED
+        ENTERED;
+
+        static Start of(boolean entered, boolean copied) {
+            return entered ? ENTERED : copied ? COPIED : EMPTY;
+        }
     }
 
     private static final long LOOK_MILLIS = 200;
