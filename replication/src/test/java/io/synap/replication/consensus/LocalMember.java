@@ -48,6 +48,7 @@ final class LocalMember extends SilentOffice implements AutoCloseable {
                 name,
                 "127.0.0.1",
                 false,
+                new Seat(new DiskFiles(), folder.resolve(name), false, 0),
                 node.persistence().source(1),
                 log,
                 this::replay,

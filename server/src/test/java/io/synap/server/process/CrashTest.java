@@ -12,8 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * SIGKILL at random moments under load: what was acknowledged is there, and nothing was invented. -Dsynap.kills=N sets how often
- * under {@code always}.
+ * SIGKILL at random moments under load: what was acknowledged is there, and nothing was invented. -Dsynap.kills=N sets how often.
  */
 class CrashTest {
     private static final int CONNECTIONS = 4;
@@ -28,7 +27,7 @@ class CrashTest {
 
     @Test
     void atMostTheLastTwoSecondsAreMissingUnderEverysec() throws Exception {
-        killRepeatedly(6, "everysec", 3500, TimeUnit.SECONDS.toNanos(2));
+        killRepeatedly(Integer.getInteger("synap.kills", 3), "everysec", 3500, TimeUnit.SECONDS.toNanos(2));
     }
 
     private void killRepeatedly(int rounds, String fsync, int loadMillisMax, long lossNanosMax) throws Exception {

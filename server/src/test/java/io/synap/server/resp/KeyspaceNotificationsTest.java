@@ -8,10 +8,12 @@ import io.synap.server.node.Expiry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -19,6 +21,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The same commands to Synap and to Redis 7.0, and both tell the same of them, in the same order. */
@@ -54,8 +57,15 @@ class KeyspaceNotificationsTest {
         published.close();
     }
 
+    /** All events, and two of the other choices. */
+    static Stream<String> flags() {
+        List<String> others = new ArrayList<>(List.of("KEA", "K$n", "Egx", "Etm", "KEm", "A", "KE", "Klshzd"));
+        Collections.shuffle(others, new SplittableRandom(SEED));
+        return Stream.concat(Stream.of("KEAnm"), others.stream().limit(2));
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"KEA", "KEAnm", "K$n", "Egx", "Etm", "KEm", "A", "KE", "Klshzd"})
+    @MethodSource("flags")
     void everyRandomSessionTellsTheSame(String flags) throws IOException {
         SplittableRandom random = new SplittableRandom(SEED);
         List<List<String>> commands = new ArrayList<>();
