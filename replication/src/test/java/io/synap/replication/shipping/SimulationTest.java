@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class SimulationTest {
-    private static final int SEEDS = 200;
+    private static final int SEEDS = 70;
     private static final int SEEDS_FOR_A_BUG = 400;
 
     /** Returns what happened last. */
@@ -27,7 +27,7 @@ class SimulationTest {
 
     @Test
     void replicasStayCopiesWhateverFails() {
-        Seeds.runSame(SEEDS / 3, seed -> run(seed, PlantedBug.NONE));
+        Seeds.runSame(SEEDS, seed -> run(seed, PlantedBug.NONE));
     }
 
     @ParameterizedTest
