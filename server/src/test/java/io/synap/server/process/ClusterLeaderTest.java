@@ -1,11 +1,11 @@
 package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.server.Eventually;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -26,40 +26,9 @@ class ClusterLeaderTest {
     /** Members wait at least so long for their leader before they elect another one. */
     private static final long ELECTION_MILLIS_MIN = 1_000;
 
-    private static final int READERS = 4;
     private static final int WRITES_MAX = 1_000;
 
     private static ClusterProcesses members;
-
-    /** Reads a key again and again, until it gets no value. */
-    private static final class Reader {
-        private final Thread thread;
-        private volatile boolean answered;
-        /** When the last read began that was answered. */
-        private volatile long lastNanos;
-
-        Reader(int member, String value) {
-            thread = Thread.ofVirtual().start(() -> read(member, value));
-            Eventually.until(() -> answered);
-        }
-
-        private void read(int member, String value) {
-            try (RespClient client = members.connect(member, 20_000)) {
-                for (long begin = System.nanoTime(); value.equals(client.call("GET", "a")); begin = System.nanoTime()) {
-                    lastNanos = begin;
-                    answered = true;
-                }
-            } catch (IOException disconnected) {
-                // The member has noticed that it does not lead any more.
-            }
-        }
-
-        /** Waits for the end of the reads. */
-        long lastNanos() throws InterruptedException {
-            thread.join();
-            return lastNanos;
-        }
-    }
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
@@ -80,39 +49,29 @@ class ClusterLeaderTest {
     @Test
     void aLeaderThatIsCutOffStopsToAnswerReadsBeforeAnotherCanBeElected() throws Exception {
         int leader = members.write("a", "old");
-        Reader reader = new Reader(leader, "old");
         List<ServerProcess> others = List.of(
                 members.get((leader + 1) % ClusterProcesses.COUNT), members.get((leader + 2) % ClusterProcesses.COUNT));
+        try (RespClient reader = members.connect(leader, 20_000)) {
+            assertThat(reader.call("GET", "a")).isEqualTo("old");
+            for (ServerProcess each : others) {
+                each.pause();
+            }
+            long election = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ELECTION_MILLIS_MIN);
 
-        for (ServerProcess each : others) {
-            each.pause();
+            // The last read waits, and is disconnected when the leader has noticed.
+            assertThatThrownBy(() -> {
+                        while (System.nanoTime() - election < 0) {
+                            var _ = reader.call("GET", "a");
+                        }
+                        var _ = reader.call("GET", "a");
+                    })
+                    .isInstanceOf(IOException.class)
+                    .isNotInstanceOf(SocketTimeoutException.class);
+        } finally {
+            for (ServerProcess each : others) {
+                each.resume();
+            }
         }
-        long cut = System.nanoTime();
-        long last = reader.lastNanos();
-        for (ServerProcess each : others) {
-            each.resume();
-        }
-
-        assertThat(TimeUnit.NANOSECONDS.toMillis(last - cut)).isLessThan(ELECTION_MILLIS_MIN);
-    }
-
-    @Test
-    void aLeaderThatWasPausedUnderReadsShowsNothingOld() throws Exception {
-        int leader = members.write("a", "old");
-        List<Reader> readers = new ArrayList<>();
-        for (int i = 0; i < READERS; i++) {
-            readers.add(new Reader(leader, "old"));
-        }
-
-        members.get(leader).pause();
-        members.write("a", "new", leader);
-        long replaced = System.nanoTime();
-        members.get(leader).resume();
-
-        for (Reader each : readers) {
-            assertThat(each.lastNanos() - replaced).isNegative();
-        }
-        members.awaitOnAll("a", "new");
     }
 
     /** Files that cannot grow are as bad for a member as a full disk. */

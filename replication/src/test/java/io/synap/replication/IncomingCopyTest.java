@@ -1,0 +1,34 @@
+package io.synap.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.replication.copy.IncomingCopy;
+import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.snapshot.SnapshotInfo;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+/** A server receives the data of another one. */
+final class IncomingCopyTest {
+    @Test
+    void aCrashInTheMiddleLeavesThePresentData() throws IOException {
+        SimulatedFiles files = new SimulatedFiles();
+        SnapshotInfo announced;
+        try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
+            node.set(1, "key", new byte[1]);
+            // The other server's snapshot can have the same name.
+            announced = node.persistence().snapshots().snapshotNow().join();
+        }
+
+        // It stays open, as that of a process that was killed.
+        try (IncomingCopy copy = new IncomingCopy(files, TestNode.DIRECTORY, announced)) {
+            copy.write(new byte[10], 0, 10);
+
+            try (TestNode node = new TestNode(files, FsyncPolicy.OS, 2)) {
+                assertThat(node.state().sequence(1)).isEqualTo(1);
+                assertThat(node.persistence().recovery().snapshot()).isPresent();
+            }
+        }
+    }
+}
