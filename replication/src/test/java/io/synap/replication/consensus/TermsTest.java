@@ -154,7 +154,7 @@ final class TermsTest {
 
         handOverToNext(first);
 
-        // It can be elected again, and has its time anew.
+        // It can be elected again, and then has ten more seconds.
         LocalMember third = next(stuck);
         awaitTrue(120, () -> first.term > term || third.term > term);
         assertThat(stuck.operations()).isZero();
