@@ -81,7 +81,7 @@ final class Attendance implements Closeable {
                 .isPresent();
     }
 
-    /** Whether this server knows that a spare has begun to replace it. */
+    /** Whether this server knows that a spare has started to replace it. */
     boolean isReplaced() {
         return roll.isReplaced(self);
     }

@@ -117,7 +117,7 @@ final class Roll {
         note(REPLACED + member, indexes.values().stream().reduce(0L, Math::max));
     }
 
-    /** Whether a spare has begun to replace a member, and that member has confirmed nothing later. */
+    /** Whether a spare has started to replace a member, and that member has confirmed nothing later. */
     synchronized boolean isReplaced(String member) {
         return indexes.getOrDefault(REPLACED + member, Long.MIN_VALUE) >= confirmed(member);
     }

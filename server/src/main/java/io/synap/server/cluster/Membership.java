@@ -68,6 +68,7 @@ public final class Membership implements AutoCloseable {
     private static final long AGE_MILLIS_MAX = 3_000;
 
     private static final long STOP_MILLIS_MAX = 5_000;
+    private static final long SUCCESSOR_MILLIS_MAX = 2_000;
 
     private final Parts parts;
     private final Node node;
@@ -176,7 +177,13 @@ public final class Membership implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try {
+            boolean led = node.role() == Role.PRIMARY;
             handOverAside(0).get(STOP_MILLIS_MAX, TimeUnit.MILLISECONDS);
+            // Clients that lose this server ask the others for the leader at once, and only a few times.
+            long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SUCCESSOR_MILLIS_MAX);
+            while (led && leadership.otherLeader() == null && System.nanoTime() - deadline < 0) {
+                var _ = closing.await(Leadership.LOOK_MILLIS, TimeUnit.MILLISECONDS);
+            }
         } catch (ExecutionException | TimeoutException failed) {
             LOG.info("no other member leads instead of this server: {}", failed.getMessage());
         } catch (InterruptedException hurried) {
