@@ -17,6 +17,7 @@ public abstract class ConnectionCall extends PendingReply implements CommandCall
     private @Nullable LargeBody large;
     private @Nullable LiveOutlet subscription;
     private @Nullable Runnable whenGone;
+    private @Nullable String subscriptionName;
     private boolean deferred;
 
     /** What a command subscribes to, for the counters: the first part of its name. */
@@ -73,7 +74,7 @@ public abstract class ConnectionCall extends PendingReply implements CommandCall
     @Override
     public final void poll(Family.Kind kind, List<byte[]> names, long waitMillis, Poll poll) {
         markDeferred();
-        commandLoop().runner().poll(this, kind, names, waitMillis, poll.then(this::endResult));
+        commandLoop().runner().poll(this, kind, names, waitMillis - waitedMillis(), poll.then(this::endResult));
     }
 
     @Override
@@ -106,6 +107,21 @@ public abstract class ConnectionCall extends PendingReply implements CommandCall
     @Override
     protected boolean isDeferred() {
         return deferred;
+    }
+
+    /** How long the request has waited elsewhere before this call began. */
+    protected long waitedMillis() {
+        return 0;
+    }
+
+    /** The name of the subscription that the command opens; null if it opens none, or if the name is not known yet. */
+    public final @Nullable String subscriptionName() {
+        return subscriptionName;
+    }
+
+    /** Sets the name for a subscription that the client has not named. */
+    public final void subscriptionName(@Nullable String name) {
+        subscriptionName = name;
     }
 
     /** The command has opened this subscription. Its events follow the reply. */

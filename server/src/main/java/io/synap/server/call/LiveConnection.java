@@ -48,4 +48,7 @@ public interface LiveConnection {
 
     /** The subscription for which the connection exists has ended. */
     void ended(SynapException reason);
+
+    /** A subscription has ended, so that its name is free. */
+    default void released(String name) {}
 }

@@ -3,6 +3,7 @@ package io.synap.server.call;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.node.ShardAwayException;
 import io.synap.server.value.ValueOutput;
 import org.jspecify.annotations.Nullable;
 
@@ -140,15 +141,18 @@ public final class LiveOutlet implements Outlet {
         if (reason.code() == ErrorCode.SLOW_CONSUMER) {
             connection.metrics().slowConsumer();
         }
+        // Wherever the shard is by now, the client only has to subscribe again.
+        SynapException told =
+                reason instanceof ShardAwayException away ? ShardAwayException.moving(away.shard()) : reason;
         String own = name;
         if (own != null) {
-            send(new End(reason));
-            connection.flush(0);
             connection.subscriptions().ended(own);
+            send(new End(told));
+            connection.flush(0);
             ends();
         } else {
             ends();
-            connection.ended(reason);
+            connection.ended(told);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.synap.server.call;
 
 import io.synap.protocol.error.SynapException;
+import io.synap.server.value.Parameters;
 
 /** A source of events that clients can subscribe to. Confined to its event loop. */
 public interface LiveSource {
@@ -11,4 +12,9 @@ public interface LiveSource {
      * @throws SynapException if the request is invalid, or the source does not exist
      */
     LiveSubscription open(CommandCall call, Outlet outlet);
+
+    /** The shards that a subscription with these arguments needs, if no name in its path tells them; bit i is shard i. */
+    default long shards(Parameters arguments) {
+        return 0;
+    }
 }

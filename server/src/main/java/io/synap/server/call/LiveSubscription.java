@@ -28,6 +28,9 @@ public interface LiveSubscription {
         return null;
     }
 
+    /** @throws io.synap.server.node.ShardAwayException if it only stands for a subscription in another group */
+    default void ensureHere() {}
+
     /**
      * Starts sending events, after the answer was written. Called again when the outlet has space after it was full.
      */

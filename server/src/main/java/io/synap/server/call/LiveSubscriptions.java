@@ -46,7 +46,8 @@ public final class LiveSubscriptions implements LiveSession {
         if (!(call instanceof ConnectionCall request)) {
             throw new IllegalArgumentException("not a call of this connection");
         }
-        String name = name(call.arguments());
+        String name = name(call.arguments(), request.subscriptionName());
+        request.subscriptionName(name);
         LiveOutlet outlet = new LiveOutlet(
                 connection, name, ConnectionCall.kindOf(request.commandName()), credit(call.arguments()));
         LiveSubscription subscription = source.open(call, outlet);
@@ -59,7 +60,24 @@ public final class LiveSubscriptions implements LiveSession {
         out.endObject();
     }
 
-    private String name(Parameters arguments) {
+    /** Keeps a name for a subscription that a command opens in another group, until {@link #release}. */
+    public void reserve(String name, String command, LiveSubscription placeholder) {
+        LiveOutlet outlet = new LiveOutlet(connection, name, ConnectionCall.kindOf(command), LiveOutlet.UNBOUNDED);
+        outlet.opened(placeholder);
+        outlets.put(name, outlet);
+    }
+
+    /** Ends a subscription, wherever it is; false if it does not exist. */
+    public boolean release(String name) {
+        LiveOutlet outlet = outlets.get(name);
+        if (outlet != null) {
+            outlet.withdraw();
+        }
+        return outlet != null;
+    }
+
+    /** @param given what an earlier attempt has chosen; null if there was none */
+    private String name(Parameters arguments, @Nullable String given) {
         int max = connection.subscriptionsMax();
         if (outlets.size() >= max) {
             throw Limit.WEBSOCKET_SUBSCRIPTIONS.refuses(new SynapException(
@@ -67,6 +85,9 @@ public final class LiveSubscriptions implements LiveSession {
                     "the connection has " + max + " subscriptions (websocket.subscriptions_max)"));
         }
         String asked = arguments.textOrNull("subscription");
+        if (asked == null && given != null) {
+            return given;
+        }
         if (asked == null) {
             String next;
             do {
@@ -98,29 +119,34 @@ public final class LiveSubscriptions implements LiveSession {
 
     @Override
     public @Nullable LiveSubscription find(String name) {
+        LiveSubscription found = peek(name);
+        if (found != null) {
+            found.ensureHere();
+        }
+        return found;
+    }
+
+    /** As {@link #find}, also for the placeholder of a subscription in another group. */
+    public @Nullable LiveSubscription peek(String name) {
         LiveOutlet outlet = outlets.get(name);
         return outlet == null ? null : outlet.subscription();
     }
 
     @Override
     public boolean unsubscribe(String name) {
-        LiveOutlet outlet = outlets.remove(name);
-        if (outlet == null) {
-            return false;
-        }
-        outlet.close();
-        return true;
+        return find(name) != null && release(name);
     }
 
-    /** A subscription has ended without a request of the client. */
+    /** A subscription has ended. */
     void ended(String name) {
         outlets.remove(name);
+        connection.released(name);
     }
 
     /** Adds credit; returns the total, or -1 if there is no limit. */
     public long credit(String name, long more) {
         LiveOutlet outlet = outlets.get(name);
-        if (outlet == null) {
+        if (outlet == null || find(name) == null) {
             throw new SynapException(ErrorCode.SUBSCRIPTION_NOT_FOUND);
         }
         return outlet.credit(more);

@@ -110,8 +110,15 @@ public final class ReplyRunner {
         if (reply.passOn(away.shard())) {
             return true;
         }
-        fail(reply, away);
+        fail(reply, away.code() == ErrorCode.MOVED ? elsewhere(away.shard()) : away);
         return false;
+    }
+
+    private SynapException elsewhere(int shard) {
+        return new SynapException(
+                ErrorCode.MOVED,
+                "group " + node.groups().owner(shard) + " of the cluster serves shard " + shard
+                        + ", and this request cannot be passed on; connect to that group");
     }
 
     private void runAgain(PendingReply reply) {

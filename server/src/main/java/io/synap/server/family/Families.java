@@ -87,7 +87,7 @@ public final class Families {
         channels = new PubSubFamily(
                 setup.pubSub(), setup.channels(), setup.limits(), setup.node().newRandom(), commands);
         livePaths.addAll(channels.livePaths());
-        FeedFamily feed = new FeedFamily(setup.changes(), setup.limits(), commands);
+        FeedFamily feed = new FeedFamily(setup.changes(), access, setup.limits(), commands);
         livePaths.addAll(feed.livePaths());
     }
 

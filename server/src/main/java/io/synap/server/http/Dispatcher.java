@@ -10,6 +10,7 @@ import io.synap.server.command.LeaderCommands;
 import io.synap.server.logging.RequestIds;
 import io.synap.server.node.Leadership;
 import io.synap.server.node.Node;
+import io.synap.server.relay.LeaderRoute;
 import io.synap.server.tls.PeerTls;
 import io.synap.server.value.JsonHeapEstimate;
 import io.synap.server.value.JsonInput;
@@ -22,6 +23,7 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.internal.ContextInternal;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +65,7 @@ final class Dispatcher {
             RequestIds requestIds,
             HttpMetrics metrics,
             Node node,
+            LeaderRoute route,
             PeerTls peers) {
         this.vertx = vertx;
         this.commands = commands;
@@ -76,7 +79,7 @@ final class Dispatcher {
                 limits.pendingBodyBytesMax(), ((ContextInternal) context).nettyEventLoop(), new LoopExecutor(context));
         this.replies = new ReplyWriter(context, limits.gzipBytesMin(), metrics);
         this.node = node;
-        this.leader = new LeaderRequests(node, vertx, context, peers, limits.connectionsMax(), replies);
+        this.leader = new LeaderRequests(vertx, route, peers, limits.connectionsMax(), replies);
         this.login = new RequestLogin(commands.control().authenticator(), new LoopExecutor(context));
     }
 
@@ -391,13 +394,16 @@ final class Dispatcher {
         commands.gate().await(position, () -> replies.send(exchange));
     }
 
-    /** See {@link LeaderRequests#passOn(Exchange, int)}. */
+    /** See {@link LeaderRequests#passOn(Exchange, int, Consumer)}. */
     boolean passOn(Exchange exchange, int shard) {
-        return leader.passOn(exchange, shard);
+        return leader.passOn(exchange, shard, this::run);
     }
 
     Upgrade upgrade(Exchange exchange) {
-        return new Upgrade(connections, exchange);
+        GroupSockets.Introduction introduction = node.leadership() == null
+                ? null
+                : new GroupSockets.Introduction(LeaderRequests.scheme(exchange), login.authorization(exchange));
+        return new Upgrade(connections, exchange, introduction);
     }
 
     void tookOver(Exchange exchange) {

@@ -51,6 +51,9 @@ public final class HeaderNames {
     /** How often a request was passed on from one group to another one. */
     static final CharSequence GROUPS_PASSED = HttpHeaders.createOptimized("x-synap-groups-passed");
 
+    /** Marks a WebSocket that another group has opened for one of its clients. */
+    static final CharSequence LINK = HttpHeaders.createOptimized("x-synap-link");
+
     static final CharSequence ORIGIN = HttpHeaders.ORIGIN;
     static final CharSequence FETCH_SITE = HttpHeaders.createOptimized("sec-fetch-site");
     static final CharSequence FETCH_DESTINATION = HttpHeaders.createOptimized("sec-fetch-dest");

@@ -4,6 +4,7 @@ import io.netty.channel.EventLoop;
 import io.synap.server.call.CommandLoop;
 import io.synap.server.family.Families;
 import io.synap.server.family.Services;
+import io.synap.server.relay.LeaderRoute;
 import io.synap.server.socket.TcpKeepAlive;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
@@ -47,7 +48,9 @@ final class HttpLoop extends VerticleBase {
         Families families = new Families(commands, services, setup.calls());
         Connections connections = new Connections(
                 services.clients(), services.control().authenticator(), loop, limits, setup.proxies(), setup.metrics());
-        LiveTransport.Loop own = new LiveTransport.Loop(vertx, timers, loop, services.node(), commands);
+        LeaderRoute route = new LeaderRoute(services.node(), vertx, context);
+        GroupSockets groups = new GroupSockets(vertx, route, setup.peers(), limits.connectionsMax());
+        LiveTransport.Loop own = new LiveTransport.Loop(vertx, timers, loop, services.node(), commands, groups);
         live = setup.live().stream().map(factory -> factory.on(own)).toList();
         List<Route> routes = HttpRoutes.of(commands, families);
         List<Route> upgrades = new ArrayList<>();
@@ -68,11 +71,13 @@ final class HttpLoop extends VerticleBase {
                 setup.requestIds(),
                 setup.metrics(),
                 services.node(),
+                route,
                 setup.peers());
         vertx.setPeriodic(SWEEP_MILLIS, timer -> {
             long now = System.nanoTime();
             connections.sweep(now);
             dispatcher.sweep(now);
+            route.sweep(now);
             live.forEach(each -> each.sweep(now));
             var _ = services.rooms().presence().sweep();
         });

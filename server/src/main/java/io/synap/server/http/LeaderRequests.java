@@ -4,13 +4,11 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.node.Leadership.Server;
-import io.synap.server.node.Node;
 import io.synap.server.relay.LeaderRoute;
 import io.synap.server.relay.Tunnel;
 import io.synap.server.socket.TcpKeepAlive;
 import io.synap.server.tls.PeerTls;
 import io.synap.server.tracing.RequestSpan;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
@@ -73,9 +71,9 @@ final class LeaderRequests {
     /** Created when first needed. */
     private @Nullable HttpClient client;
 
-    LeaderRequests(Node node, Vertx vertx, Context context, PeerTls tls, int connectionsMax, ReplyWriter replies) {
+    LeaderRequests(Vertx vertx, LeaderRoute route, PeerTls tls, int connectionsMax, ReplyWriter replies) {
         this.vertx = vertx;
-        this.route = new LeaderRoute(node, vertx, context);
+        this.route = route;
         this.tls = tls;
         this.replies = replies;
         this.connectionsMax = connectionsMax;
@@ -125,12 +123,7 @@ final class LeaderRequests {
                 if (leader.ports().http() == 0 || wasPassedOnTwice(exchange)) {
                     again.run();
                 } else if (exchange.opensSocket) {
-                    route.connect(
-                            leader,
-                            leader.ports().http(),
-                            tls.connection(),
-                            socket -> connect(exchange, leader, socket),
-                            again);
+                    tunnel(exchange, leader, options(exchange, leader), again);
                 } else {
                     LeaderRoute.open(
                             client().request(options(exchange, leader)),
@@ -145,12 +138,12 @@ final class LeaderRequests {
     /**
      * Passes on a request whose body was read to the group that serves a shard.
      *
+     * @param here executes the request on this node, if the shard has come back
      * @return false if it has gone from group to group too often, or if its answer has begun
      */
-    boolean passOn(Exchange exchange, int shard) {
+    boolean passOn(Exchange exchange, int shard, Consumer<Exchange> here) {
         String passed = Objects.requireNonNullElse(exchange.header(HeaderNames.GROUPS_PASSED), "");
         if (passed.length() >= GROUPS_PASSED_MAX
-                || exchange.opensSocket
                 || exchange.request().response().headWritten()) {
             return false;
         }
@@ -158,7 +151,16 @@ final class LeaderRequests {
         route.find(shard, new LeaderRoute.Request() {
             @Override
             public void executeHere() {
-                fail(ErrorCode.SHARD_MOVING);
+                if (exchange.isDeferred()) {
+                    fail(ErrorCode.SHARD_MOVING);
+                } else {
+                    // In a separate task, because the handler may be the caller.
+                    vertx.runOnContext(later -> {
+                        if (!isGone(exchange)) {
+                            here.accept(exchange);
+                        }
+                    });
+                }
             }
 
             @Override
@@ -174,24 +176,38 @@ final class LeaderRequests {
 
             @Override
             public void passOn(Server leader, Runnable again) {
-                if (isGone(exchange)) {
-                    return;
+                if (!isGone(exchange)) {
+                    RequestOptions options =
+                            options(exchange, leader).putHeader(HeaderNames.GROUPS_PASSED, passed + "+");
+                    options.getHeaders().remove(HeaderNames.PASSED_ON_TWICE).remove(HeaderNames.CONTENT_LENGTH);
+                    sendToGroup(exchange, leader, options, again);
                 }
-                RequestOptions options = options(exchange, leader).putHeader(HeaderNames.GROUPS_PASSED, passed + "+");
-                options.getHeaders().remove(HeaderNames.PASSED_ON_TWICE).remove(HeaderNames.CONTENT_LENGTH);
-                Buffer body = Buffer.buffer(exchange.body());
-                LeaderRoute.open(
-                        client().request(options),
-                        request -> send(
-                                exchange,
-                                request,
-                                leader,
-                                () -> body.length() == 0 ? request.send() : request.send(body)),
-                        HttpClientRequest::reset,
-                        again);
             }
         });
         return true;
+    }
+
+    private void sendToGroup(Exchange exchange, Server leader, RequestOptions options, Runnable again) {
+        if (exchange.opensSocket) {
+            tunnel(exchange, leader, options, again);
+            return;
+        }
+        Buffer body = Buffer.buffer(exchange.body());
+        LeaderRoute.open(
+                client().request(options),
+                request ->
+                        send(exchange, request, leader, () -> body.length() == 0 ? request.send() : request.send(body)),
+                HttpClientRequest::reset,
+                again);
+    }
+
+    private void tunnel(Exchange exchange, Server leader, RequestOptions options, Runnable again) {
+        route.connect(
+                leader,
+                leader.ports().http(),
+                tls.connection(),
+                socket -> connect(exchange, leader, options, socket),
+                again);
     }
 
     private static void leave(Exchange exchange) {
@@ -245,6 +261,8 @@ final class LeaderRequests {
         }
         if (exchange.connection.isFromMember()) {
             options.putHeader(HeaderNames.PASSED_ON_TWICE, HeaderNames.TRUE);
+        } else {
+            options.getHeaders().remove(HeaderNames.LINK);
         }
         if (!hasBody(request)) {
             options.getHeaders().remove(HeaderNames.CONTENT_LENGTH);
@@ -261,7 +279,7 @@ final class LeaderRequests {
         return !request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD);
     }
 
-    private static String scheme(Exchange exchange) {
+    static String scheme(Exchange exchange) {
         TrustedProxies.Sender sender = exchange.connection.sender();
         if (sender != null && sender.scheme() != null) {
             return sender.scheme();
@@ -369,7 +387,7 @@ final class LeaderRequests {
      * Passes on a whole connection, whose request opens a WebSocket. If the leader refuses it, it closes the connection after its
      * answer.
      */
-    private void connect(Exchange exchange, Server leader, NetSocket socket) {
+    private void connect(Exchange exchange, Server leader, RequestOptions options, NetSocket socket) {
         if (exchange.request().response().closed()) {
             var _ = socket.close();
             return;
@@ -377,8 +395,7 @@ final class LeaderRequests {
         exchange.request().resume();
         exchange.request().response().closeHandler(null);
         StringBuilder head = new StringBuilder("GET " + exchange.request().uri() + " HTTP/1.1\r\n");
-        options(exchange, leader)
-                .getHeaders()
+        options.getHeaders()
                 .forEach((name, value) ->
                         head.append(name).append(": ").append(value).append("\r\n"));
         Tunnel tunnel = new Tunnel(socket);

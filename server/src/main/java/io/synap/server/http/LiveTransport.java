@@ -18,7 +18,8 @@ public interface LiveTransport {
      *
      * @param executor runs tasks of any thread on the loop
      */
-    record Loop(Vertx vertx, EventLoop timers, Executor executor, Node node, CommandLoop commands) {}
+    record Loop(
+            Vertx vertx, EventLoop timers, Executor executor, Node node, CommandLoop commands, GroupSockets groups) {}
 
     /** Creates a transport for each event loop. Thread-safe. */
     interface Factory {

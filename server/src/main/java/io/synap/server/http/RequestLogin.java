@@ -100,6 +100,17 @@ final class RequestLogin {
         return basic(exchange, sent);
     }
 
+    /** The credentials of an identified request, as a header {@code Authorization}; null if it has none or needs none. */
+    @Nullable
+    String authorization(Exchange exchange) {
+        if (authenticator.guest().isValid() || !exchange.identity().isValid()) {
+            return null;
+        }
+        String sent = exchange.request().getHeader(HeaderNames.AUTHORIZATION);
+        String token = sent == null ? token(exchange) : null;
+        return token == null ? sent : BEARER + token;
+    }
+
     private static void identified(Exchange exchange, String sent, Identity identity) {
         exchange.connection.client.identity(identity, sent);
         exchange.identity(identity);

@@ -12,6 +12,7 @@ import io.vertx.core.http.impl.HttpServerConnection;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Switches a connection from HTTP to another protocol. Confined to its event loop. It keeps no reference to the request
@@ -25,7 +26,11 @@ public final class Upgrade {
     private final long openedNanos;
     private final ConnectedClient client;
 
-    Upgrade(Connections connections, Exchange exchange) {
+    /** Null on a server that is no member of a cluster. */
+    private final GroupSockets.@Nullable Introduction introduction;
+
+    Upgrade(Connections connections, Exchange exchange, GroupSockets.@Nullable Introduction introduction) {
+        this.introduction = introduction;
         this.connections = connections;
         this.id = exchange.connection.id();
         this.address = exchange.connection.address();
@@ -42,6 +47,10 @@ public final class Upgrade {
     /** Who the client is. */
     public ConnectedClient client() {
         return client;
+    }
+
+    GroupSockets.@Nullable Introduction introduction() {
+        return introduction;
     }
 
     public String address() {

@@ -33,6 +33,7 @@ public final class Groups {
     public static final int OWN = 0;
 
     private final Engine engine;
+    private final ShardWatches watches = new ShardWatches();
     private final Map<Integer, Server> leaders = new ConcurrentHashMap<>();
     private final List<Consumer<Server>> listeners = new CopyOnWriteArrayList<>();
 
@@ -126,6 +127,13 @@ public final class Groups {
         placedNanos.set(shard, System.nanoTime());
         boolean isServed = engine.shard(shard).isServed();
         elsewhere.updateAndGet(shards -> isServed ? shards & ~(1L << shard) : shards | 1L << shard);
+        if (!isServed) {
+            watches.left(shard);
+        }
+    }
+
+    public ShardWatches watches() {
+        return watches;
     }
 
     /** Whether this node serves all shards. */
@@ -154,7 +162,7 @@ public final class Groups {
             int shard = Long.numberOfTrailingZeros(rest);
             State state = engine.shard(shard).placement().state();
             if (state == State.LEAVING) {
-                return moving(shard);
+                return ShardAwayException.moving(shard);
             }
             int its = state == State.SERVED ? self : owner(shard);
             apart |= owner != 0 && its != owner;
@@ -165,10 +173,6 @@ public final class Groups {
             return null;
         }
         return apart ? new SynapException(ErrorCode.CROSS_SLOT) : moved(away, owner, slot);
-    }
-
-    private static SynapException moving(int shard) {
-        return new ShardAwayException(shard, ErrorCode.SHARD_MOVING, ErrorCode.SHARD_MOVING.message());
     }
 
     private SynapException moved(int shard, int owner, int slot) {

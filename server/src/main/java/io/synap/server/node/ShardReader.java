@@ -29,6 +29,12 @@ public abstract sealed class ShardReader permits Access {
     /** The shards that the present command has used by a name; bit i is shard i. */
     private long used;
 
+    /** The shards that it has asked for in vain. */
+    private long refused;
+
+    /** See {@link #bar}. */
+    private long barred;
+
     ShardReader(Node node) {
         this.node = node;
         this.time = new BatchTime(node.time());
@@ -74,7 +80,7 @@ public abstract sealed class ShardReader permits Access {
     final Shard lockServed(int index) {
         Shard shard = node.shard(index);
         while (true) {
-            if (shard.isServed()) {
+            if (shard.isServed() && (barred & 1L << index) == 0) {
                 shard.lock();
                 if (shard.isServed()) {
                     used |= 1L << index;
@@ -101,9 +107,14 @@ public abstract sealed class ShardReader permits Access {
             if (!node.shard(Long.numberOfTrailingZeros(rest)).isServed()) {
                 SynapException refusal = node.groups().refusal(shards, slot);
                 if (refusal != null) {
+                    refused = shards;
                     throw refusal;
                 }
             }
+        }
+        if ((shards & barred) != 0) {
+            refused = shards;
+            throw ShardAwayException.moving(Long.numberOfTrailingZeros(shards & barred));
         }
         used |= shards;
     }
@@ -111,6 +122,17 @@ public abstract sealed class ShardReader permits Access {
     /** A command begins, see {@link #usedOthers}. */
     public void beginCommand() {
         used = 0;
+        refused = 0;
+    }
+
+    /** Treats shards as moving until the next call, because earlier requests of the client for them are in another group. */
+    public void bar(long shards) {
+        barred = shards;
+    }
+
+    /** The shards that the present command has asked for in vain; bit i is shard i. */
+    public long refusedShards() {
+        return refused;
     }
 
     /** Whether the present command has used another shard by a name that is still served here, so that no other group can execute it. */

@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,11 +48,17 @@ public final class LeaderRoute {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderRoute.class);
     private static final int OPEN_SECONDS_MAX = 3;
 
+    /** Long enough that one late answer of a leader ends nothing. */
+    private static final long LEADERLESS_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
+
     private final Node node;
     private final Vertx vertx;
     private final Context context;
     /** What leaders have not answered completely, with these leaders. */
     private final Map<Runnable, Server> underWay = new HashMap<>();
+    /** When each other group was last seen with a leader. */
+    private final Map<Integer, Long> ledNanos = new HashMap<>();
+
     /** Created when first needed. */
     private @Nullable NetClient client;
 
@@ -67,9 +74,26 @@ public final class LeaderRoute {
     }
 
     private void endOthers(int group, String leader) {
+        end(each -> each.group() == group && !each.name().equals(leader));
+    }
+
+    /** Ends what other groups have not answered, if they have had no leader for some time. Called periodically. */
+    public void sweep(long nowNanos) {
+        for (int group : node.groups().others()) {
+            if (node.groups().leader(group) != null || !ledNanos.containsKey(group)) {
+                ledNanos.put(group, nowNanos);
+            }
+        }
+        ledNanos.forEach((group, led) -> {
+            if (nowNanos - led > LEADERLESS_NANOS_MAX) {
+                end(each -> each.group() == group);
+            }
+        });
+    }
+
+    private void end(Predicate<Server> lost) {
         List<Runnable> ends = underWay.entrySet().stream()
-                .filter(each -> each.getValue().group() == group
-                        && !each.getValue().name().equals(leader))
+                .filter(each -> lost.test(each.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
         ends.forEach(underWay::remove);

@@ -7,6 +7,7 @@ import io.synap.server.call.LiveEvent;
 import io.synap.server.call.LiveSubscription;
 import io.synap.server.call.Outlet;
 import io.synap.server.http.Exchange;
+import io.synap.server.node.ShardAwayException;
 import io.synap.server.value.JsonOutput;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
@@ -233,8 +234,8 @@ final class SseStream implements Outlet {
         if (closed || ending) {
             return;
         }
-        if (reason.code() != ErrorCode.SHUTTING_DOWN) {
-            // Clients reconnect after the server has stopped. An end event would prevent that.
+        if (reason.code() != ErrorCode.SHUTTING_DOWN && !(reason instanceof ShardAwayException)) {
+            // Clients reconnect after the server has stopped, or the shard has moved. An end event would prevent that.
             append("end", null, reason(reason));
             flush(0);
         }

@@ -12,4 +12,9 @@ public interface EncodedOutput extends ValueOutput {
 
     /** Appends the content to the target. */
     void copyTo(ByteBuf target);
+
+    /** How many bytes {@link #copyTo} appends. */
+    default int copiedBytes() {
+        return size();
+    }
 }

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.SessionId;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,17 @@ public final class ProtoFrames {
         return Fields.of(new ProtoInput(new ProtoReader(entries, 0, length), cache).payload());
     }
 
+    /** A client's frame with only this request. */
+    public static byte[] frameOf(ProtoRequest request, SessionId session, long answeredBelow) {
+        ByteBuf frame = Unpooled.buffer();
+        if (request.number() != 0 && !session.isNone()) {
+            field(frame, ProtoTags.FRAME_SESSION, session.toArray());
+            varint(frame.writeByte(ProtoTags.FRAME_ANSWERED_BELOW), answeredBelow);
+        }
+        field(frame, ProtoTags.FRAME_REQUEST, request.encoded());
+        return ByteBufUtil.getBytes(frame);
+    }
+
     /** Writes what precedes the payload of a successful reply. */
     static void answerHead(ByteBuf target, long id, int payloadBytes) {
         int idBytes = id == 0 ? 0 : 1 + ProtoOutput.varintBytes(id);
@@ -52,6 +64,12 @@ public final class ProtoFrames {
         }
         target.writeByte(ProtoTags.ANSWER_SUCCESS);
         target.writeByte(1);
+    }
+
+    /** The length of a successful reply with its head. */
+    static int answerBytes(long id, int payloadBytes) {
+        int idBytes = id == 0 ? 0 : 1 + ProtoOutput.varintBytes(id);
+        return fieldBytes(fieldBytes(Math.addExact(idBytes + SUCCESS_BYTES, payloadBytes)));
     }
 
     /** Writes an error reply. */

@@ -134,6 +134,11 @@ public final class ProtoOutput implements EncodedOutput {
     }
 
     @Override
+    public int copiedBytes() {
+        return isPayload ? ProtoFrames.answerBytes(id, size) : size;
+    }
+
+    @Override
     public void clear() {
         size = 0;
         isPayload = false;

@@ -2,6 +2,7 @@ package io.synap.server.value;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.error.SynapException;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** One request of a frame. Its arguments are parsed when they are needed. Confined to one thread at a time. */
@@ -118,6 +119,11 @@ public final class ProtoRequest {
             payload = read;
         }
         return read;
+    }
+
+    /** The request as the client has encoded it. */
+    byte[] encoded() {
+        return Arrays.copyOfRange(frame, from, to);
     }
 
     ObjectNode tree() {

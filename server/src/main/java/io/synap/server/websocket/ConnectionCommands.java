@@ -35,6 +35,16 @@ final class ConnectionCommands {
     /** The session that the client named last. */
     private SessionId session = SessionId.NONE;
 
+    /** Null unless another group has opened the connection for one of its clients. */
+    private final @Nullable LinkEnd link;
+
+    /** Null until a request needs another group. */
+    private @Nullable OtherGroups others;
+
+    /** The last command with which the client has logged in, for other groups; null if there was none. */
+    private byte @Nullable [] login;
+
+    private long executed;
     private boolean parsing;
     private boolean awaitingRoom;
     private int inFlight;
@@ -43,7 +53,8 @@ final class ConnectionCommands {
     private record Waiting(
             FrameCodec.Request request, @Nullable MessageMemory memory) {}
 
-    ConnectionCommands(WebSocketConnection connection) {
+    ConnectionCommands(WebSocketConnection connection, boolean forGroup) {
+        this.link = forGroup ? new LinkEnd(connection) : null;
         this.connection = connection;
         this.codec = connection.codec();
     }
@@ -52,6 +63,8 @@ final class ConnectionCommands {
     boolean isBlocked() {
         return parsing
                 || awaitingRoom
+                || (others != null && others.isBlocked())
+                || (link != null && link.isLoggingIn())
                 || inFlight >= connection.loop().settings().commandsMax();
     }
 
@@ -67,7 +80,11 @@ final class ConnectionCommands {
     }
 
     /** Executes the commands of a message. */
-    void read(byte[] content) {
+    void read(boolean binary, byte[] content) {
+        if (link != null && !binary) {
+            link.announced(content);
+            return;
+        }
         boolean large = content.length > READ_INLINE_BYTES_MAX;
         long bytes = large || content.length <= UNCOUNTED_BYTES_MAX ? 0 : heapBytes(content);
         if (large || !MEMORY.takeToRead(bytes, 0)) {
@@ -138,6 +155,10 @@ final class ConnectionCommands {
     }
 
     private void unreadable(SynapException wrong) {
+        if (link != null) {
+            link.unreadable();
+            return;
+        }
         EncodedOutput out = connection.loop().output(codec);
         out.clear();
         codec.fail(out, null, wrong.code(), String.valueOf(wrong.getMessage()));
@@ -168,8 +189,23 @@ final class ConnectionCommands {
     }
 
     private void execute(FrameCodec.Request request, @Nullable MessageMemory taken) {
+        Ticket ticket = link == null ? null : link.admit();
+        if (link == null || ticket != null) {
+            run(new RequestCall(connection, request, session, ++executed, ticket), taken);
+        } else if (taken != null) {
+            taken.commandDone();
+        }
+    }
+
+    /** Executes a request that was meant for another group, because its shard is served here by now. */
+    void executeAgain(RequestCall call) {
+        MessageMemory taken = memory == null ? null : memory.remove(call);
+        call.abandon();
+        run(call.again(), taken);
+    }
+
+    private void run(RequestCall call, @Nullable MessageMemory taken) {
         inFlight++;
-        RequestCall call = new RequestCall(connection, request, session);
         if (taken != null) {
             IdentityHashMap<SocketCall, MessageMemory> all = memory;
             if (all == null) {
@@ -195,6 +231,54 @@ final class ConnectionCommands {
             execute(next.request(), next.memory());
         }
         return queue == null;
+    }
+
+    @Nullable
+    LinkEnd link() {
+        return link;
+    }
+
+    /** Lets another group answer a request. */
+    void passOn(RequestCall call, int shard, long shards) {
+        if (others == null) {
+            others = new OtherGroups(connection);
+        }
+        others.add(call, shard, shards);
+        if (call.waits()) {
+            addDeferred(call);
+        }
+    }
+
+    /** Continues with the requests for other groups. */
+    void passOn() {
+        if (others != null) {
+            others.turn();
+        }
+    }
+
+    /** See {@link OtherGroups#resume}. */
+    void resumeLinks() {
+        if (others != null) {
+            others.resume();
+        }
+    }
+
+    /** See {@link OtherGroups#shardsBefore}. */
+    long shardsBefore(long number) {
+        return others == null ? 0 : others.shardsBefore(number);
+    }
+
+    byte @Nullable [] login() {
+        return login;
+    }
+
+    void loggedIn(byte[] command) {
+        login = command;
+        connection.touch();
+    }
+
+    boolean awaitsLogSpace() {
+        return awaitingRoom;
     }
 
     void addDeferred(SocketCall call) {
@@ -265,6 +349,9 @@ final class ConnectionCommands {
 
     /** Drops the waiting commands and cancels the running ones, because the client has left. */
     void cancelAll() {
+        if (others != null) {
+            others.close();
+        }
         if (requests != null) {
             for (Waiting each : requests) {
                 release(each.memory());

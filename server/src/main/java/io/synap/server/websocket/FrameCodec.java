@@ -54,6 +54,13 @@ public interface FrameCodec {
         @Nullable
         String traceparent();
 
+        /**
+         * A message with only this request.
+         *
+         * @param current the session that the connection named last
+         */
+        byte[] alone(SessionId current);
+
         /** The arguments of short commands in the published protocol, which are beside the name. */
         default Fields all() {
             return payload();

@@ -29,7 +29,13 @@ final class JsonCodec implements FrameCodec {
      *
      * @param all the whole object, for short commands, which have no payload
      */
-    record JsonRequest(@Nullable String id, String command, Fields all) implements Request {
+    @SuppressWarnings("ArrayRecordComponent") // Requests are never compared.
+    record JsonRequest(@Nullable String id, String command, Fields all, byte[] message) implements Request {
+        @Override
+        public byte[] alone(SessionId current) {
+            return message;
+        }
+
         @Override
         public Fields payload() {
             return Fields.tracked(all.find("payload"));
@@ -77,7 +83,8 @@ final class JsonCodec implements FrameCodec {
         Request request = new JsonRequest(
                 Envelope.requestId(envelope.get("request_id")),
                 command != null && command.isTextual() ? command.textValue() : "",
-                Fields.of(envelope));
+                Fields.of(envelope),
+                message);
         return new Message(SessionId.NONE, List.of(request));
     }
 

@@ -55,6 +55,11 @@ final class ProtoCodec implements FrameCodec {
         }
 
         @Override
+        public byte[] alone(SessionId current) {
+            return ProtoFrames.frameOf(request, current, answeredBelow);
+        }
+
+        @Override
         public Durability durability() {
             if (request.durability() == null && request.replicas() == 0) {
                 return Durability.DEFAULT;

@@ -11,16 +11,28 @@ import io.synap.server.call.LiveEvent;
 import io.synap.server.call.LiveSubscription;
 import io.synap.server.completion.Requester;
 import io.synap.server.logging.RequestIds;
+import io.synap.server.node.Access;
 import io.synap.server.node.SessionRequest;
 import io.synap.server.value.Fields;
 import io.synap.server.value.LargeBody;
 import io.synap.server.value.ValueOutput;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A command that arrived in a message. Confined to its event loop. */
 final class RequestCall extends SocketCall {
     private final FrameCodec.Request request;
     private final SessionId session;
+    private final long number;
+
+    /** Null unless another group has passed the request on. */
+    private final @Nullable Ticket ticket;
+
+    private long waitedMillis;
+
+    /** Whether it is a command that only the subscription of the path knows. */
+    private boolean forPath;
+
     private Fields payload = Fields.of(null);
     /**
      * Whether this is a short command of the published protocol: it has no reply, and an error is sent as an event.
@@ -49,22 +61,97 @@ final class RequestCall extends SocketCall {
         }
     }
 
-    /** @param session the session that the connection named last */
-    RequestCall(WebSocketConnection connection, FrameCodec.Request request, SessionId session) {
+    /**
+     * @param session the session that the connection named last
+     * @param number its place among the requests of the connection, from 1
+     */
+    RequestCall(
+            WebSocketConnection connection,
+            FrameCodec.Request request,
+            SessionId session,
+            long number,
+            @Nullable Ticket ticket) {
         super(connection);
         this.request = request;
         this.session = session;
+        this.number = number;
+        this.ticket = ticket;
+        if (ticket != null) {
+            waitedMillis = ticket.waitedMillis();
+            subscriptionName(ticket.subscription().isEmpty() ? null : ticket.subscription());
+        }
+    }
+
+    /** A new attempt of the same request. */
+    RequestCall again() {
+        RequestCall next = new RequestCall(connection, request, session, number, ticket);
+        next.waitedMillis = ageMillis();
+        next.subscriptionName(subscriptionName());
+        return next;
+    }
+
+    long number() {
+        return number;
+    }
+
+    /** How long ago the first attempt began. */
+    long ageMillis() {
+        return waitedMillis + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos());
+    }
+
+    @Override
+    protected long waitedMillis() {
+        return waitedMillis;
+    }
+
+    /** The request as a message of its own. */
+    byte[] encoded() {
+        return request.alone(session);
     }
 
     @Override
     protected void handle() {
+        Access access = commandLoop().access();
+        access.bar(connection.commands().shardsBefore(number));
+        try {
+            execute();
+        } finally {
+            access.bar(0);
+        }
+    }
+
+    @Override
+    protected boolean passOn(int shard) {
+        if (forPath || connection.isClosing()) {
+            return false;
+        }
+        closeLarge();
+        LinkEnd link = connection.commands().link();
+        if (link != null && ticket != null) {
+            link.giveBack(ticket);
+            abandon();
+        } else {
+            connection
+                    .commands()
+                    .passOn(this, shard, 1L << shard | commandLoop().access().refusedShards());
+        }
+        return true;
+    }
+
+    /** Answers a request that was passed on, and that no group has executed. */
+    void refuse(ErrorCode code) {
+        fail(code, code.message());
+        send(0);
+    }
+
+    private void execute() {
         String command = request.command();
         if (command.isEmpty()) {
             throw Fields.invalid("field 'command' is missing or not a string");
         }
         CommandLoop commands = connection.loop().commands();
         LiveSubscription own = connection.pathSubscription();
-        boolean forPath = own != null && commands.commands().find(command) == null;
+        forPath = own != null && commands.commands().find(command) == null;
         LiveSubscription.Command ofPath = own != null && forPath ? own.command(command) : null;
         SessionRequest inSession = request.session(session);
         durability = request.durability();
@@ -143,6 +230,19 @@ final class RequestCall extends SocketCall {
             SynapException wrong = error;
             connection.commands().executed(this, wrong == null ? null : new PublishedError(wrong));
             return;
+        }
+        LinkEnd link = connection.commands().link();
+        if (link != null && ticket != null) {
+            if (ticket.isLogin()) {
+                connection.commands().executed(this, null);
+                link.loggedIn(!hasFailed());
+                return;
+            }
+            link.answers(ticket, hasFailed() ? null : subscriptionName());
+        } else if (commandName().equals("connection.auth")
+                && !hasFailed()
+                && connection.loop().isMember()) {
+            connection.commands().loggedIn(encoded());
         }
         LargeBody body = large();
         connection

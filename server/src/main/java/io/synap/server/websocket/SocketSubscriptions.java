@@ -81,4 +81,12 @@ record SocketSubscriptions(WebSocketConnection connection) implements LiveConnec
     public void ended(SynapException reason) {
         connection.close(CloseCode.of(reason.code()), String.valueOf(reason.getMessage()));
     }
+
+    @Override
+    public void released(String name) {
+        LinkEnd link = connection.commands().link();
+        if (link != null) {
+            link.ended(name);
+        }
+    }
 }

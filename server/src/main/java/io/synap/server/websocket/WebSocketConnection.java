@@ -14,6 +14,7 @@ import io.synap.server.call.LiveSubscription;
 import io.synap.server.call.LiveSubscriptions;
 import io.synap.server.command.Shape;
 import io.synap.server.http.Exchange;
+import io.synap.server.http.GroupSockets;
 import io.synap.server.http.Upgrade;
 import io.synap.server.security.ConnectedClient;
 import java.io.IOException;
@@ -27,6 +28,9 @@ import org.slf4j.LoggerFactory;
  */
 final class WebSocketConnection extends ChannelInboundHandlerAdapter implements FrameReader.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketConnection.class);
+
+    /** What another group can add to a message when it passes it on. */
+    private static final int SESSION_BYTES_MAX = 32;
 
     private final WebSockets loop;
     private final FrameCodec codec;
@@ -57,14 +61,16 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         this.codec = codec;
         this.deflation = deflation;
         this.echo = echo;
-        this.reader = new FrameReader(loop.settings().messageBytesMax(), deflation);
+        boolean forGroup = GroupSockets.isLink(exchange);
+        this.reader =
+                new FrameReader(loop.settings().messageBytesMax() + (forGroup ? SESSION_BYTES_MAX : 0), deflation);
         this.input = new InputQueue(this, reader);
         this.upgrade = exchange.upgrade();
         this.listed = new ListedSocket(this, upgrade);
         this.context = Upgrade.prepare(exchange, this);
-        this.output = new WebSocketOutput(loop, context, codec, deflation, this::touch);
+        this.output = new WebSocketOutput(loop, context, codec, deflation, forGroup, this::touch);
         this.closing = new ClosingHandshake(context, output);
-        this.commands = new ConnectionCommands(this);
+        this.commands = new ConnectionCommands(this, forGroup);
         this.events = new EventFlowControl(this);
         this.activity = new ConnectionActivity(loop.settings(), System.nanoTime());
     }
@@ -178,7 +184,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
     @Override
     public boolean understands(boolean binary) {
-        return echo || binary == codec.isBinary();
+        return echo || commands.link() != null || binary == codec.isBinary();
     }
 
     @Override
@@ -206,7 +212,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         if (echo) {
             output.echo(binary, content);
         } else {
-            commands.read(content);
+            commands.read(binary, content);
         }
     }
 
@@ -261,6 +267,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         inTurn = true;
         loop.commands().runner().beginBatch();
         try {
+            commands.passOn();
             if (commands.executeWaiting()) {
                 input.read();
             }
@@ -285,6 +292,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         closing.finish();
         checkBuffers(before);
         events.retry();
+        commands.resumeLinks();
         boolean read = !isBlocked() && input.isEmpty();
         context.channel().config().setAutoRead(read);
         if (read) {
@@ -333,6 +341,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
             output.flush();
         }
         events.retry();
+        commands.resumeLinks();
         if (activity.isStalled(now, unsent)) {
             slow("the client read nothing for too long (websocket.stall_seconds)");
         } else if (activity.isIdle(now)) {

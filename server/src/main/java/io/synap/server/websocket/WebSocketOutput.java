@@ -32,6 +32,10 @@ final class WebSocketOutput {
     private static final class Part {
         final @Nullable ByteBuf frames;
         final FrameCodec.@Nullable Parts large;
+
+        @Nullable
+        Fragments passed;
+
         long position = OPEN;
         boolean started;
 
@@ -59,6 +63,8 @@ final class WebSocketOutput {
     private final FrameCodec codec;
     private final @Nullable PerMessageDeflate deflation;
     private final Runnable drain;
+    private final boolean joins;
+    private final boolean binary;
 
     private @Nullable ByteBuf gathered;
     private @Nullable ArrayDeque<Part> parts;
@@ -68,13 +74,19 @@ final class WebSocketOutput {
     /** Whether the current message will be compressed. */
     private boolean staged;
 
-    /** @param drain continues to send in a later turn */
+    /**
+     * @param forGroup whether it goes to a {@link GroupLink}, where each reply or event is a binary message
+     * @param drain continues to send in a later turn
+     */
     WebSocketOutput(
             WebSockets loop,
             ChannelHandlerContext context,
             FrameCodec codec,
             @Nullable PerMessageDeflate deflation,
+            boolean forGroup,
             Runnable drain) {
+        this.joins = codec.joins() && !forGroup;
+        this.binary = codec.isBinary() || forGroup;
         this.loop = loop;
         this.context = context;
         this.codec = codec;
@@ -96,7 +108,7 @@ final class WebSocketOutput {
     }
 
     void answer(EncodedOutput content) {
-        ByteBuf target = begin(content.size(), opcode());
+        ByteBuf target = begin(joins ? content.size() : content.copiedBytes(), opcode());
         content.copyTo(target);
         end(target, opcode());
     }
@@ -110,33 +122,47 @@ final class WebSocketOutput {
         return length;
     }
 
-    /** Sends a message back unchanged. */
-    void echo(boolean binary, byte[] content) {
-        int opcode = binary ? FrameHeader.BINARY : FrameHeader.TEXT;
+    /** Sends a reply or an event that another group has encoded. */
+    void passed(byte[] content) {
+        echo(binary, content);
+    }
+
+    /** Sends a large reply of another group. Later output waits until it is complete. */
+    void passed(Fragments large) {
+        seal();
+        Part part = new Part(null, null);
+        part.passed = large;
+        add(part);
+        loop.metrics().sent(1, 0);
+    }
+
+    /** Sends a message unchanged. */
+    void echo(boolean isBinary, byte[] content) {
+        int opcode = isBinary ? FrameHeader.BINARY : FrameHeader.TEXT;
         ByteBuf target = begin(content.length, opcode);
         target.writeBytes(content);
         end(target, opcode);
     }
 
     private int opcode() {
-        return codec.isBinary() ? FrameHeader.BINARY : FrameHeader.TEXT;
+        return binary ? FrameHeader.BINARY : FrameHeader.TEXT;
     }
 
     /** The buffer for the content of a message of this length. */
     private ByteBuf begin(int length, int opcode) {
-        staged = !codec.joins() && isCompressed(length);
+        staged = !joins && isCompressed(length);
         if (staged) {
             return loop.staging();
         }
         ByteBuf target = gather(length);
-        if (!codec.joins()) {
+        if (!joins) {
             FrameHeader.write(target, FrameHeader.FIN | opcode, length);
         }
         return target;
     }
 
     private void end(ByteBuf written, int opcode) {
-        if (!codec.joins()) {
+        if (!joins) {
             loop.metrics().sent(1, written.readableBytes());
         }
         if (staged) {
@@ -171,7 +197,7 @@ final class WebSocketOutput {
         ByteBuf open = gathered;
         if (open == null) {
             open = context.alloc().directBuffer(Math.max(FIRST_BYTES, more + FrameHeader.BYTES_MAX));
-            if (codec.joins()) {
+            if (joins) {
                 open.setIndex(FrameHeader.BYTES_MAX, FrameHeader.BYTES_MAX);
             }
             gathered = open;
@@ -182,7 +208,7 @@ final class WebSocketOutput {
     /** The collected frames. Replies and events in one message get their common header here. */
     private ByteBuf takeGathered(ByteBuf open) {
         gathered = null;
-        if (!codec.joins()) {
+        if (!joins) {
             return open;
         }
         int length = open.readableBytes();
@@ -318,6 +344,8 @@ final class WebSocketOutput {
                     return;
                 }
                 large.close();
+            } else if (head.passed != null && !sendPassed(head.passed)) {
+                return;
             } else if (head.frames != null) {
                 heldBytes -= head.bytes();
                 write(head.frames);
@@ -328,6 +356,16 @@ final class WebSocketOutput {
         if (queue != null && queue.isEmpty()) {
             parts = null;
         }
+    }
+
+    /** Writes the fragments that have arrived, as far as the socket accepts them. Returns true after the last one. */
+    private boolean sendPassed(Fragments large) {
+        while (large.hasFrames() && context.channel().isWritable()) {
+            ByteBuf frame = large.next();
+            loop.metrics().sent(0, frame.readableBytes());
+            write(frame);
+        }
+        return large.isComplete() && !large.hasFrames();
     }
 
     /** Writes as much of a large reply as the socket accepts. Returns true when it is complete. */

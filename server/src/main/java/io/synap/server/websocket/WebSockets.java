@@ -2,18 +2,21 @@ package io.synap.server.websocket;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.call.CommandLoop;
 import io.synap.server.call.LivePath;
 import io.synap.server.command.Shape;
 import io.synap.server.http.Exchange;
+import io.synap.server.http.GroupSockets;
 import io.synap.server.http.LiveTransport;
 import io.synap.server.http.Route;
 import io.synap.server.limit.Limit;
 import io.synap.server.node.BufferBudget;
 import io.synap.server.node.Role;
 import io.synap.server.value.EncodedOutput;
+import io.synap.server.value.NativeText;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
@@ -105,6 +108,10 @@ public final class WebSockets implements LiveTransport {
             throw Limit.WEBSOCKET_BUFFERS.refuses(
                     new SynapException(ErrorCode.OVERLOADED, "websocket.buffers_bytes_max is exceeded; retry later"));
         }
+        if (path != null && !loop.node().groups().servesAll()) {
+            // The whole connection goes to the group that serves the shard.
+            commands().access().ensureServed(shard(exchange, path));
+        }
         List<String> asked = exchange.request().headers().getAll("sec-websocket-protocol");
         FrameCodec chosen = Handshake.subprotocol(asked, codecs);
         PerMessageDeflate deflation = settings.compression()
@@ -117,6 +124,16 @@ public final class WebSockets implements LiveTransport {
         connections.add(connection);
         metrics().opened();
         connection.open(response, path, query, exchange);
+    }
+
+    /** A shard of a path's subscription, as a set; none if it needs none. */
+    private static long shard(Exchange exchange, LivePath path) {
+        if (exchange.pathParameters() == 0) {
+            return Long.lowestOneBit(path.source().shards(exchange.query()));
+        }
+        NativeText name = new NativeText();
+        exchange.path(0, name);
+        return 1L << Slots.shardOf(name.toArray());
     }
 
     private MessageCompressor deflate() {
@@ -138,6 +155,15 @@ public final class WebSockets implements LiveTransport {
 
     WebSocketMetrics metrics() {
         return metrics;
+    }
+
+    GroupSockets groupSockets() {
+        return loop.groups();
+    }
+
+    /** Whether this server is a member of a cluster, which can get further groups at any time. */
+    boolean isMember() {
+        return loop.node().leadership() != null;
     }
 
     CommandLoop commands() {

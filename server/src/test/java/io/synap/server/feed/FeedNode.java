@@ -136,6 +136,10 @@ public final class FeedNode implements AutoCloseable {
                 .join();
     }
 
+    public Access newAccess() {
+        return node.newAccess();
+    }
+
     @Override
     public void close() throws IOException {
         feed.close();

@@ -124,6 +124,23 @@ final class FeedArguments {
     }
 
     private static boolean isPattern(String key) {
-        return key.chars().anyMatch(each -> each == '*' || each == '?' || each == '[' || each == '\\');
+        return key.chars().anyMatch(FeedArguments::isWildcard);
+    }
+
+    private static boolean isWildcard(int each) {
+        return each == '*' || each == '?' || each == '[' || each == '\\';
+    }
+
+    /** The shards of the keys that can match; bit i is shard i. A pattern has one if a part in braces precedes its wildcards. */
+    static long shards(List<String> keys) {
+        long shards = 0;
+        for (String key : keys) {
+            String fixed = key.substring(
+                    0, (int) key.chars().takeWhile(each -> !isWildcard(each)).count());
+            int open = fixed.indexOf('{');
+            boolean known = fixed.equals(key) || (open >= 0 && fixed.indexOf('}', open) > open + 1);
+            shards |= known ? 1L << Slots.shardOf(fixed.getBytes(StandardCharsets.UTF_8)) : -1L;
+        }
+        return shards;
     }
 }

@@ -11,6 +11,7 @@ import io.synap.server.feed.ChangeFeed;
 import io.synap.server.feed.ChangeFilter;
 import io.synap.server.feed.ChangePage;
 import io.synap.server.feed.FeedPosition;
+import io.synap.server.node.Access;
 import io.synap.server.value.Fields;
 import io.synap.server.value.Parameters;
 import io.synap.server.value.ValueOutput;
@@ -29,11 +30,11 @@ public final class FeedFamily {
     private final KeyWatchSource keys;
 
     /** Adds the commands to the registry. */
-    public FeedFamily(ChangeFeed feed, CallLimits limits, CommandRegistry registry) {
+    public FeedFamily(ChangeFeed feed, Access access, CallLimits limits, CommandRegistry registry) {
         this.feed = feed;
         this.limits = limits;
         this.changes = new ChangeSource(feed, json);
-        this.keys = new KeyWatchSource(feed, json);
+        this.keys = new KeyWatchSource(feed, access, json);
         registry.add("changes.read", this::read);
         registry.add("changes.subscribe", call -> call.live().subscribe(call, changes));
         registry.add("changes.unsubscribe", Closing::close);

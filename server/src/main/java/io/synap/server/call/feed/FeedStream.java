@@ -9,6 +9,8 @@ import io.synap.server.feed.ChangeFilter;
 import io.synap.server.feed.ChangeReceiver;
 import io.synap.server.feed.FeedPosition;
 import io.synap.server.feed.FeedSubscription;
+import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.ShardWatches;
 import io.synap.server.value.ValueOutput;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -39,6 +41,7 @@ final class FeedStream implements LiveSubscription, ChangeReceiver {
     private final Outlet outlet;
     private final ArrayDeque<Item> waiting = new ArrayDeque<>();
     private @Nullable FeedSubscription subscription;
+    private ShardWatches.@Nullable Watch watch;
     private boolean closed;
 
     /** @param recovered whether the client misses no change if it starts at this position */
@@ -56,6 +59,11 @@ final class FeedStream implements LiveSubscription, ChangeReceiver {
         this.events = events;
         this.outlet = outlet;
         events.subscribed();
+    }
+
+    /** Ends it when one of these shards leaves, because the feed has only the changes of this group. */
+    void endWith(ShardWatches watches, long shards) {
+        watch = watches.add(shards, outlet.loop(), shard -> end(ShardAwayException.moving(shard)));
     }
 
     @Override
@@ -91,6 +99,9 @@ final class FeedStream implements LiveSubscription, ChangeReceiver {
             return;
         }
         closed = true;
+        if (watch != null) {
+            watch.cancel();
+        }
         waiting.clear();
         events.unsubscribed();
         FeedSubscription open = subscription;

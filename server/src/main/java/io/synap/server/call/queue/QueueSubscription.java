@@ -18,6 +18,8 @@ import io.synap.server.call.Outlet;
 import io.synap.server.node.Access;
 import io.synap.server.node.Deliveries;
 import io.synap.server.node.Deliveries.Delivery;
+import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.ShardWatches;
 import io.synap.server.node.Waiters;
 import io.synap.server.queue.MessageCopies;
 import io.synap.server.queue.QueueCommands;
@@ -69,6 +71,7 @@ final class QueueSubscription implements LiveSubscription {
     private final byte[] queue;
     private final int shard;
     private final Deliveries.Holder unacknowledged;
+    private final ShardWatches.Watch watch;
     private Waiters.@Nullable Waiter inLine;
     /** The next check for expired leases, at {@link #checkMillis}. */
     private @Nullable Future<?> check;
@@ -84,6 +87,11 @@ final class QueueSubscription implements LiveSubscription {
         queue = options.queue.toArray();
         shard = Slots.shardOf(queue);
         unacknowledged = access().deliveries().open(queue, outlet.loop(), this::resume, this::checkAt);
+        // Outside the line nothing else would tell it. Its messages stay leased, so the client can still acknowledge
+        // them.
+        watch = access().groups()
+                .watches()
+                .add(1L << shard, outlet.loop(), left -> end(ShardAwayException.moving(left)));
     }
 
     private Access access() {
@@ -115,11 +123,10 @@ final class QueueSubscription implements LiveSubscription {
         if (closed || inLine != null || waitsForLog || capacity() == 0) {
             return;
         }
-        if (!source.queueExists(options)) {
-            end(new SynapException(ErrorCode.QUEUE_NOT_FOUND));
-            return;
-        }
         try {
+            if (!source.queueExists(options)) {
+                throw new SynapException(ErrorCode.QUEUE_NOT_FOUND);
+            }
             Waiters.Waiter waiter =
                     access().waiters().add(Family.Kind.QUEUE, List.of(queue), outlet.loop(), this::receive);
             inLine = waiter;
@@ -282,6 +289,7 @@ final class QueueSubscription implements LiveSubscription {
             return;
         }
         closed = true;
+        watch.cancel();
         leaveLine();
         if (check != null) {
             check.cancel(false);

@@ -101,8 +101,7 @@ final class RoomSubscription implements LiveSubscription {
                 // The outlet calls resume() when it has room.
                 return;
             }
-            if (!reader.read(tail.name(), tail.label(), next, most)) {
-                tail.gone();
+            if (!tail.read(next, most)) {
                 return;
             }
             long awaited = reader.takeAwaited();
@@ -177,8 +176,14 @@ final class RoomSubscription implements LiveSubscription {
         if (!closed) {
             outlet.send(new RoomEvent.Deleted(tail.label()));
             outlet.flush(awaited);
+            end(new SynapException(ErrorCode.ROOM_NOT_FOUND));
+        }
+    }
+
+    void end(SynapException reason) {
+        if (!closed) {
             close();
-            outlet.end(new SynapException(ErrorCode.ROOM_NOT_FOUND));
+            outlet.end(reason);
         }
     }
 

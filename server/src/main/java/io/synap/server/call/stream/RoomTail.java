@@ -3,6 +3,7 @@ package io.synap.server.call.stream;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.family.Family;
 import io.synap.protocol.operation.Bytes;
+import io.synap.server.node.ShardAwayException;
 import io.synap.server.node.Waiters;
 import io.synap.server.socket.TimeSlices;
 import java.util.ArrayList;
@@ -60,10 +61,6 @@ final class RoomTail {
         return key;
     }
 
-    byte[] name() {
-        return name;
-    }
-
     RoomLabel label() {
         return label;
     }
@@ -99,8 +96,7 @@ final class RoomTail {
     private void turn() {
         for (int slices = 0; !ended && slices < TURN_SLICES; slices++) {
             int most = caughtUp == 0 ? 0 : RoomReader.SLICE_EVENTS;
-            if (!reader.read(name, label, position, most)) {
-                gone();
+            if (!read(position, most)) {
                 return;
             }
             long awaited = reader.takeAwaited();
@@ -117,6 +113,20 @@ final class RoomTail {
         if (!ended) {
             TimeSlices.next(loop, this::turn);
         }
+    }
+
+    /** Reads a slice into the reader. Returns false, and ends all subscriptions, if the room is not here any more. */
+    boolean read(long from, int most) {
+        try {
+            if (reader.read(name, label, from, most)) {
+                return true;
+            }
+            gone();
+        } catch (ShardAwayException away) {
+            end();
+            List.copyOf(all).forEach(each -> each.end(away));
+        }
+        return false;
     }
 
     private void deliver(long awaited) {

@@ -59,6 +59,10 @@ final class FeedStreamTest {
         node.close();
     }
 
+    private KeyWatchSource keyWatch() {
+        return new KeyWatchSource(node.feed, node.newAccess(), json);
+    }
+
     /** A client's connection, with as much room as the test gives. Its lists may be read from any thread. */
     private final class FakeOutlet implements Outlet {
         final List<String> sent = Collections.synchronizedList(new ArrayList<>());
@@ -125,9 +129,8 @@ final class FeedStreamTest {
         FakeOutlet outlet = new FakeOutlet();
         FakeOutlet published = new FakeOutlet();
         FakeOutlet all = new FakeOutlet();
-        assertThat(subscribe(new KeyWatchSource(node.feed, json), "{'keys':['user:*']}", outlet))
-                .contains("'recovered':true");
-        subscribe(new KeyWatchSource(node.feed, json), "{'keys':['user:*'],'published':true}", published);
+        assertThat(subscribe(keyWatch(), "{'keys':['user:*']}", outlet)).contains("'recovered':true");
+        subscribe(keyWatch(), "{'keys':['user:*'],'published':true}", published);
         subscribe(new ChangeSource(node.feed, json), "{'families':['kv']}", all);
         node.set("user:1", "Ann");
         node.set("other", "x");
@@ -180,27 +183,23 @@ final class FeedStreamTest {
         node.set("k", "2");
         node.set("k", "3");
         FakeOutlet outlet = new FakeOutlet();
-        subscribe(new KeyWatchSource(node.feed, json), "{'keys':['k'],'from_version':1}", outlet);
+        subscribe(keyWatch(), "{'keys':['k'],'from_version':1}", outlet);
         outlet.await(2);
         assertThat(outlet.sent).allMatch(frame -> frame.contains("'key':'k'")).hasSize(2);
         // As a browser comes back that was given the version in the address.
         String cursor = node.feed.now().cursor();
         node.set("k", "4");
         FakeOutlet back = new FakeOutlet();
-        subscribe(
-                new KeyWatchSource(node.feed, json), "{'keys':['k'],'from_version':1,'cursor':'" + cursor + "'}", back);
+        subscribe(keyWatch(), "{'keys':['k'],'from_version':1,'cursor':'" + cursor + "'}", back);
         back.await(1);
         assertThat(back.sent).hasSize(1);
-        assertThatThrownBy(() ->
-                        new KeyWatchSource(node.feed, json).open(call("{'keys':['k*'],'from_version':1}"), outlet))
+        assertThatThrownBy(() -> keyWatch().open(call("{'keys':['k*'],'from_version':1}"), outlet))
                 .isInstanceOfSatisfying(
                         SynapException.class,
                         refused -> assertThat(refused.code()).isEqualTo(ErrorCode.INVALID_ARGUMENT));
-        assertThatThrownBy(() ->
-                        new KeyWatchSource(node.feed, json).open(call("{'keys':['k'],'from_version':99}"), outlet))
+        assertThatThrownBy(() -> keyWatch().open(call("{'keys':['k'],'from_version':99}"), outlet))
                 .hasMessageContaining("version");
-        assertThatThrownBy(() -> new KeyWatchSource(node.feed, json).open(call("{}"), outlet))
-                .hasMessageContaining("keys");
+        assertThatThrownBy(() -> keyWatch().open(call("{}"), outlet)).hasMessageContaining("keys");
     }
 
     @Test

@@ -1,0 +1,96 @@
+package io.synap.server.http;
+
+import io.synap.server.node.Leadership.Server;
+import io.synap.server.relay.LeaderRoute;
+import io.synap.server.socket.TcpKeepAlive;
+import io.synap.server.tls.PeerTls;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.WebSocket;
+import io.vertx.core.http.WebSocketClient;
+import io.vertx.core.http.WebSocketClientOptions;
+import io.vertx.core.http.WebSocketConnectOptions;
+import io.vertx.core.net.ClientSSLOptions;
+import org.jspecify.annotations.Nullable;
+
+/** Opens WebSockets to the leaders of other groups, in the name of clients. Confined to one event loop. */
+public final class GroupSockets {
+
+    /** Replies and events have their limits in the group that sends them. */
+    private static final int FRAME_BYTES_MAX = 1 << 30;
+
+    /**
+     * What another group must know about a client.
+     *
+     * @param authorization its credentials, as in the header of that name; null if it has sent none
+     */
+    record Introduction(String scheme, @Nullable String authorization) {
+        @Override
+        public String toString() {
+            return "a client over " + scheme;
+        }
+    }
+
+    private final Vertx vertx;
+    private final LeaderRoute route;
+    private final PeerTls tls;
+    private final int connectionsMax;
+
+    /** Created when first needed. */
+    private @Nullable WebSocketClient client;
+
+    GroupSockets(Vertx vertx, LeaderRoute route, PeerTls tls, int connectionsMax) {
+        this.vertx = vertx;
+        this.route = route;
+        this.tls = tls;
+        this.connectionsMax = connectionsMax;
+    }
+
+    /** Whether a request comes from {@link #open} on another server. */
+    public static boolean isLink(Exchange exchange) {
+        return exchange.connection.isFromMember() && exchange.header(HeaderNames.LINK) != null;
+    }
+
+    public LeaderRoute route() {
+        return route;
+    }
+
+    /** @param withCredentials whether to send those with which the client has connected */
+    public Future<WebSocket> open(Server leader, Upgrade from, String subprotocol, boolean withCredentials) {
+        ClientSSLOptions secure = tls.connection();
+        WebSocketConnectOptions options = new WebSocketConnectOptions()
+                .setHost(leader.host())
+                .setPort(leader.ports().http())
+                .setURI("/ws")
+                .setSsl(secure != null)
+                .setSslOptions(secure)
+                .setAllowOriginHeader(false)
+                .addSubProtocol(subprotocol);
+        options.putHeader(HeaderNames.LINK, HeaderNames.TRUE);
+        options.putHeader(HeaderNames.MEMBER, leader.pass());
+        options.putHeader(HeaderNames.FORWARDED_FOR, from.client().host());
+        Introduction introduction = from.introduction();
+        if (introduction != null) {
+            options.putHeader(HeaderNames.FORWARDED_PROTO, introduction.scheme());
+            if (withCredentials && introduction.authorization() != null) {
+                options.putHeader(HeaderNames.AUTHORIZATION, introduction.authorization());
+            }
+        }
+        return client().connect(options);
+    }
+
+    private WebSocketClient client() {
+        WebSocketClient present = client;
+        if (present == null) {
+            WebSocketClientOptions options = new WebSocketClientOptions()
+                    .setConnectTimeout(LeaderRoute.CONNECT_MILLIS_MAX)
+                    .setMaxConnections(connectionsMax)
+                    .setMaxFrameSize(FRAME_BYTES_MAX)
+                    .setTcpNoDelay(true);
+            TcpKeepAlive.detect(options, 0);
+            present = vertx.createWebSocketClient(options);
+            client = present;
+        }
+        return present;
+    }
+}

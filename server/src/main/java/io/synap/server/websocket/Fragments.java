@@ -1,0 +1,44 @@
+package io.synap.server.websocket;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayDeque;
+
+/** A large reply of another group, which is sent to the client while it arrives. Confined to its event loop. */
+final class Fragments {
+
+    private final ArrayDeque<ByteBuf> frames = new ArrayDeque<>(2);
+    private int opcode;
+    private boolean complete;
+
+    Fragments(boolean binary) {
+        opcode = binary ? FrameHeader.BINARY : FrameHeader.TEXT;
+    }
+
+    void add(byte[] content, boolean last) {
+        ByteBuf frame = Unpooled.buffer(FrameHeader.BYTES_MAX + content.length);
+        FrameHeader.write(frame, opcode | (last ? FrameHeader.FIN : 0), content.length);
+        frames.add(frame.writeBytes(content));
+        opcode = FrameHeader.CONTINUATION;
+        complete = last;
+    }
+
+    /** The rest will not arrive. Only a close frame may follow. */
+    void cut() {
+        complete = true;
+    }
+
+    /** The next frame to send. There must be one. */
+    ByteBuf next() {
+        return frames.remove();
+    }
+
+    boolean hasFrames() {
+        return !frames.isEmpty();
+    }
+
+    /** Whether no more frames are added. */
+    boolean isComplete() {
+        return complete;
+    }
+}
