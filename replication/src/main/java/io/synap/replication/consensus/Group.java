@@ -71,11 +71,12 @@ public final class Group {
     static final String DIFFERS = "differs ";
 
     private static final long ANSWER_MILLIS_MAX = 1_000;
-    private static final TimeDuration REPLY_TIME_MAX = TimeDuration.valueOf(3, TimeUnit.SECONDS);
+    static final TimeDuration REPLY_TIME_MAX = TimeDuration.valueOf(3, TimeUnit.SECONDS);
     /** A new member has to catch up in this time, and another leader has to be found. */
     private static final TimeDuration CHANGE_TIME_MAX = TimeDuration.valueOf(10, TimeUnit.SECONDS);
 
     private final @Nullable Tls tls;
+    private final Handshakes handshakes = new Handshakes();
     private volatile RaftGroup raft;
 
     public Group(List<Member> members, @Nullable Tls tls) {
@@ -93,7 +94,7 @@ public final class Group {
                 .toList();
     }
 
-    private List<Member> members() {
+    List<Member> members() {
         return members(raft.getPeers());
     }
 
@@ -107,6 +108,11 @@ public final class Group {
     /** The member that chooses the number of a new cluster. */
     String founder() {
         return members().getFirst().name();
+    }
+
+    /** The members that found a new cluster. Further ones stand by. */
+    List<Member> founders() {
+        return members().stream().limit(Seat.VOTERS_MAX).toList();
     }
 
     RaftGroup raft() {
@@ -132,9 +138,9 @@ public final class Group {
         return strangers;
     }
 
-    /** The same cluster with one member, which others join later. */
-    RaftGroup only(Member first) {
-        return RaftGroup.valueOf(raft.getGroupId(), peers(List.of(first)));
+    /** The same cluster with some of the members; others join later. */
+    RaftGroup only(List<Member> first) {
+        return RaftGroup.valueOf(raft.getGroupId(), peers(first));
     }
 
     /** The cluster has this number; its members are not known yet. */
@@ -147,6 +153,11 @@ public final class Group {
         if (!members.isEmpty()) {
             raft = RaftGroup.valueOf(raft.getGroupId(), members);
         }
+    }
+
+    /** The cluster has the voters of this status. For a server that does not receive its entries. */
+    public void has(ClusterStatus status) {
+        has(peers(status.voters()));
     }
 
     /** The members except one. */
@@ -170,6 +181,17 @@ public final class Group {
             GrpcConfigKeys.TLS.setConf(parameters, config);
         }
         return parameters;
+    }
+
+    /** Warns if the others cannot accept the certificate of this server: then it cannot ask itself either. */
+    public void checkCertificate(Member self) {
+        try {
+            if (tls != null) {
+                var _ = new Group(List.of(self), tls).find(self);
+            }
+        } catch (IOException away) {
+            LOG.debug("this server does not answer itself", away);
+        }
     }
 
     /** What a member says about itself. */
@@ -208,15 +230,34 @@ public final class Group {
         return new Group(members, tls);
     }
 
+    /** The spares that report to a leader. */
+    public List<Spare> spares(String leader) throws IOException {
+        return Spare.parse(consult(leader, Spare.QUESTION));
+    }
+
+    /** Asks a member about other servers. The answer is empty if its version does not know the question. */
+    String consult(String name, String question) throws IOException {
+        return ask(name, client -> consult(client, member(name), question));
+    }
+
+    static String consult(RaftClient client, Member member, String question) throws IOException {
+        Message request = Message.valueOf(GroupLink.PREFIX.toStringUtf8() + Reception.PREFIX + question);
+        // A member that has just started answers too, although it knows of no entry that was agreed on.
+        String answer = send(client, member, request, -1);
+        return answer.startsWith(Reception.PREFIX) ? answer.substring(Reception.PREFIX.length()) : "";
+    }
+
     private String ask(String name, Message request, TimeDuration patience) throws IOException {
-        return ask(name, patience, client -> {
-            RaftClientReply reply =
-                    client.io().sendStaleRead(request, 0, member(name).id());
-            if (!reply.isSuccess()) {
-                throw new IOException(name + " refuses: " + reason(reply), reply.getException());
-            }
-            return reply.getMessage().getContent().toStringUtf8();
-        });
+        return ask(name, patience, client -> send(client, member(name), request, 0));
+    }
+
+    /** @param agreedMin the member refuses unless it knows that this entry was agreed on */
+    static String send(RaftClient client, Member member, Message request, long agreedMin) throws IOException {
+        RaftClientReply reply = client.io().sendStaleRead(request, agreedMin, member.id());
+        if (!reply.isSuccess()) {
+            throw new IOException(member.name() + " refuses: " + reason(reply), reply.getException());
+        }
+        return reply.getMessage().getContent().toStringUtf8();
     }
 
     private static String reason(RaftClientReply reply) {
@@ -233,8 +274,12 @@ public final class Group {
      * @throws IOException if none answers
      */
     public ClusterStatus status() throws IOException {
+        return status(members());
+    }
+
+    ClusterStatus status(List<Member> some) throws IOException {
         List<CompletableFuture<@Nullable GroupInfoReply>> asked =
-                members().stream().map(this::askAside).toList();
+                some.stream().map(this::askAside).toList();
         List<GroupInfoReply> answers = new ArrayList<>();
         for (CompletableFuture<@Nullable GroupInfoReply> each : asked) {
             GroupInfoReply answer = each.join();
@@ -282,7 +327,7 @@ public final class Group {
         if (!exists && peers.isEmpty()) {
             return Stage.NONE;
         }
-        if (!exists && !members(peers).equals(members())) {
+        if (!exists && !members(peers).equals(founders())) {
             throw new OtherListException(member.name());
         }
         is(found.getGroup().getGroupId());
@@ -314,6 +359,24 @@ public final class Group {
      * @throws IOException if the leader refuses, or is none any more
      */
     public void change(List<Member> next, ClusterStatus present) throws IOException {
+        try {
+            propose(next, present);
+        } catch (IOException refused) {
+            // A leader of Ratis can go on sending to a member that was removed while it failed. After an attempt to add
+            // that
+            // member again, it refuses every change in this way for as long as it leads.
+            if (String.valueOf(refused.getMessage()).startsWith(IllegalStateException.class.getName())) {
+                LOG.warn(
+                        "{} cannot change the members any more, so another member has to lead",
+                        present.leader(),
+                        refused);
+                handOver(present.leader(), 0);
+            }
+            throw refused;
+        }
+    }
+
+    private void propose(List<Member> next, ClusterStatus present) throws IOException {
         var _ = ask(present.leader(), CHANGE_TIME_MAX, client -> {
             RaftClientReply reply = client.admin()
                     .setConfiguration(SetConfigurationRequest.Arguments.newBuilder()
@@ -329,7 +392,7 @@ public final class Group {
     }
 
     @FunctionalInterface
-    private interface Question<T> {
+    interface Question<T> {
         T ask(RaftClient client) throws IOException;
     }
 
@@ -339,13 +402,19 @@ public final class Group {
 
     private <T> T ask(String name, TimeDuration patience, Question<T> question) throws IOException {
         try (RaftClient client = client(name, patience)) {
-            return question.ask(client);
+            T answer = question.ask(client);
+            handshakes.answered(name);
+            return answer;
+        } catch (IOException away) {
+            handshakes.failed(name, away);
+            throw away;
         } catch (RuntimeException away) { // the transport throws these
+            handshakes.failed(name, away);
             throw new IOException(name + " does not answer", away);
         }
     }
 
-    private RaftClient client(String member, TimeDuration patience) {
+    RaftClient client(String member, TimeDuration patience) {
         RaftProperties properties = new RaftProperties();
         RaftClientConfigKeys.Rpc.setRequestTimeout(properties, patience);
         return RaftClient.newBuilder()

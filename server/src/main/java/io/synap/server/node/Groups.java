@@ -46,6 +46,7 @@ public final class Groups {
     /** The shards that are not served here; bit i is shard i. */
     private final AtomicLong elsewhere = new AtomicLong();
 
+    private volatile String list = "";
     private volatile int self = FIRST;
     private volatile List<Integer> others = List.of();
 
@@ -66,8 +67,14 @@ public final class Groups {
         return others;
     }
 
+    /** The record that lists the groups; empty if there is none. It is kept here because its shard can be locked for long. */
+    public String list() {
+        return list;
+    }
+
     /** Sets which groups there are. */
-    public void are(int own, List<Integer> further) {
+    public void are(int own, List<Integer> further, String record) {
+        list = record;
         self = own;
         others = List.copyOf(further);
         leaders.keySet().retainAll(further);
@@ -134,6 +141,20 @@ public final class Groups {
 
     public ShardWatches watches() {
         return watches;
+    }
+
+    /** The shards that this node serves; bit i is shard i. */
+    long served() {
+        return ~elsewhere.get();
+    }
+
+    boolean isAnyLeaving() {
+        for (long rest = elsewhere.get(); rest != 0; rest &= rest - 1) {
+            if (engine.shard(Long.numberOfTrailingZeros(rest)).placement().state() == State.LEAVING) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Whether this node serves all shards. */
