@@ -49,7 +49,7 @@ final class OpenFeed implements Feed {
     private State state = State.WAITING;
     private @Nullable Connection on;
     private String name = "";
-    private Optional<String> cursor;
+    private final Position position;
     private boolean openedBefore;
     private long retryNanos = RETRY_NANOS_MIN;
     private long dueNanos;
@@ -64,7 +64,7 @@ final class OpenFeed implements Feed {
         this.request = request;
         this.command = Command.once(request.command().name());
         this.told = new SerialListener(listener);
-        this.cursor = request.cursor();
+        this.position = new Position(request.cursor());
         this.deadlineNanos = deadlineNanos;
         this.firstDeadline = System.nanoTime() + deadlineNanos;
     }
@@ -85,7 +85,7 @@ final class OpenFeed implements Feed {
                 sendingCredit = false;
                 now = name;
                 arguments.text("subscription", name).integer("credit", credit);
-                cursor.ifPresent(behind -> arguments.text("cursor", behind));
+                position.addTo(arguments);
             }
         }
         if (now.isEmpty()) {
@@ -121,9 +121,7 @@ final class OpenFeed implements Feed {
                 state = State.OPEN;
                 openedBefore = true;
                 retryNanos = RETRY_NANOS_MIN;
-                if (cursor.isEmpty()) {
-                    cursor = description.get("cursor").textIfAny();
-                }
+                position.opened(description);
             }
         }
         if (!wanted) {
@@ -222,9 +220,7 @@ final class OpenFeed implements Feed {
             if (state != State.OPEN || where == null || !name.equals(event.subscription())) {
                 return;
             }
-            if (event.cursor().isPresent()) {
-                cursor = event.cursor();
-            }
+            position.passed(event);
         }
         if (!event.type().equals("end")) {
             told.event(event);
