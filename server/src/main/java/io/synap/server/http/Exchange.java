@@ -283,7 +283,7 @@ public final class Exchange extends PendingReply {
      */
     public void poll(Family.Kind kind, List<byte[]> names, long waitMillis, Poll poll) {
         detach();
-        dispatcher.commands().runner().poll(this, kind, names, waitMillis, poll);
+        dispatcher.commands().runner().poll(this, kind, names, waitMillis - LeaderRequests.waitedMillis(this), poll);
     }
 
     /** Answers when something outside the event loops has completed. */

@@ -51,6 +51,9 @@ public final class HeaderNames {
     /** How often a request was passed on from one group to another one. */
     static final CharSequence GROUPS_PASSED = HttpHeaders.createOptimized("x-synap-groups-passed");
 
+    /** How long a request has waited for messages in the groups that have passed it on. */
+    static final CharSequence WAITED_MILLIS = HttpHeaders.createOptimized("x-synap-waited-ms");
+
     /** Marks a WebSocket that another group has opened for one of its clients. */
     static final CharSequence LINK = HttpHeaders.createOptimized("x-synap-link");
 

@@ -30,6 +30,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -192,6 +193,8 @@ final class LeaderRequests {
             tunnel(exchange, leader, options, again);
             return;
         }
+        long here = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - exchange.startNanos());
+        options.putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange) + here));
         Buffer body = Buffer.buffer(exchange.body());
         LeaderRoute.open(
                 client().request(options),
@@ -199,6 +202,12 @@ final class LeaderRequests {
                         send(exchange, request, leader, () -> body.length() == 0 ? request.send() : request.send(body)),
                 HttpClientRequest::reset,
                 again);
+    }
+
+    /** How long a request has waited in other groups. Its client expects the answer when the whole time is over. */
+    static long waitedMillis(Exchange exchange) {
+        String waited = exchange.connection.isFromMember() ? exchange.header(HeaderNames.WAITED_MILLIS) : null;
+        return waited == null ? 0 : Long.parseLong(waited);
     }
 
     private void tunnel(Exchange exchange, Server leader, RequestOptions options, Runnable again) {
@@ -262,7 +271,7 @@ final class LeaderRequests {
         if (exchange.connection.isFromMember()) {
             options.putHeader(HeaderNames.PASSED_ON_TWICE, HeaderNames.TRUE);
         } else {
-            options.getHeaders().remove(HeaderNames.LINK);
+            options.getHeaders().remove(HeaderNames.LINK).remove(HeaderNames.WAITED_MILLIS);
         }
         if (!hasBody(request)) {
             options.getHeaders().remove(HeaderNames.CONTENT_LENGTH);

@@ -158,7 +158,7 @@ final class GroupLink {
         long number = Mark.number(text);
         switch (Mark.of(text)) {
             case ANSWER -> answering = number;
-            case RETURNED -> owner.returned(this, number);
+            case RETURNED -> owner.returned(this, number, Mark.shard(text));
             case OVERLOADED -> owner.fail(number, ErrorCode.OVERLOADED);
             case ENDED -> owner.ended(number);
         }

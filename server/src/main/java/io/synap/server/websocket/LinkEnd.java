@@ -44,16 +44,16 @@ final class LinkEnd {
         Ticket ticket = tickets.remove();
         closedShards &= ~ticket.reopened();
         if ((closedShards & ticket.shards()) != 0) {
-            giveBack(ticket);
+            giveBack(ticket, Long.numberOfTrailingZeros(closedShards & ticket.shards()));
             return null;
         }
         loggingIn = ticket.isLogin();
         return ticket;
     }
 
-    void giveBack(Ticket ticket) {
+    void giveBack(Ticket ticket, int shard) {
         closedShards |= ticket.shards();
-        send(Mark.RETURNED, ticket.number());
+        send(Mark.RETURNED.text(ticket.number(), shard));
     }
 
     /** The next request could not be read. The other group has read it, so only memory can be missing. */
@@ -95,8 +95,12 @@ final class LinkEnd {
     }
 
     private void send(Mark mark, long number) {
+        send(mark.text(number, 0));
+    }
+
+    private void send(byte[] mark) {
         if (!connection.isClosing()) {
-            connection.output().echo(false, mark.text(number));
+            connection.output().echo(false, mark);
             connection.flush(0);
         }
     }

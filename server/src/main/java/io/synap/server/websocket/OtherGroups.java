@@ -32,10 +32,12 @@ final class OtherGroups {
     /** A request without an answer. */
     private static final class Passed {
         final RequestCall call;
-        final int shard;
+
+        /** The one that decides where it goes. */
+        int shard;
 
         /** Bit i is shard i. None if it follows a subscription. */
-        final long shards;
+        long shards;
 
         /** The name of the subscription that it is about; null for none. */
         final @Nullable String follows;
@@ -291,11 +293,13 @@ final class OtherGroups {
         request.call.abandon();
     }
 
-    void returned(GroupLink link, long number) {
+    void returned(GroupLink link, long number, int shard) {
         Passed request = Objects.requireNonNull(requests.get(number));
         long now = System.nanoTime();
         link.closedShards |= request.shards;
         request.link = null;
+        request.shard = shard;
+        request.shards |= 1L << shard;
         request.deadlineNanos += now - request.sentNanos;
         // This node needs a moment to learn where the shard is.
         request.sentNanos = now + LOOK_NANOS;

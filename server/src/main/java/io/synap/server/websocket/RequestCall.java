@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A command that arrived in a message. Confined to its event loop. */
 final class RequestCall extends SocketCall {
+    /** How often a request can come back from other groups and be passed on again. Each time a shard has moved. */
+    private static final int ATTEMPTS_MAX = 100;
+
     private final FrameCodec.Request request;
     private final SessionId session;
     private final long number;
@@ -29,6 +32,7 @@ final class RequestCall extends SocketCall {
     private final @Nullable Ticket ticket;
 
     private long waitedMillis;
+    private int attempts;
 
     /** Whether it is a command that only the subscription of the path knows. */
     private boolean forPath;
@@ -85,6 +89,7 @@ final class RequestCall extends SocketCall {
     /** A new attempt of the same request. */
     RequestCall again() {
         RequestCall next = new RequestCall(connection, request, session, number, ticket);
+        next.attempts = attempts + 1;
         next.waitedMillis = ageMillis();
         next.subscriptionName(subscriptionName());
         return next;
@@ -122,13 +127,13 @@ final class RequestCall extends SocketCall {
 
     @Override
     protected boolean passOn(int shard) {
-        if (forPath || connection.isClosing()) {
+        if (forPath || connection.isClosing() || attempts > ATTEMPTS_MAX) {
             return false;
         }
         closeLarge();
         LinkEnd link = connection.commands().link();
         if (link != null && ticket != null) {
-            link.giveBack(ticket);
+            link.giveBack(ticket, shard);
             abandon();
         } else {
             connection

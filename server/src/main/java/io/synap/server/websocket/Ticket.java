@@ -16,19 +16,19 @@ record Ticket(long number, long shards, long reopened, long waitedMillis, String
     /** For the command with which the client has logged in. It has its answer already. */
     static final Ticket LOGIN = new Ticket(0, 0, 0, 0, "");
 
-    /** The text messages in the other direction: one letter and the number of a ticket. */
+    /** The text messages in the other direction: one letter, the number of a ticket, and a shard or 0. */
     enum Mark {
         /** The next binary message is the answer. A binary message without a mark is an event. */
         ANSWER,
-        /** The request was not executed, because a shard is not served there. */
+        /** The request was not executed, because that shard is not served there. */
         RETURNED,
         /** The request was not executed, because there was no memory to read it. */
         OVERLOADED,
         /** The subscription that the request was to open does not exist, or not any more. */
         ENDED;
 
-        byte[] text(long number) {
-            return (name().substring(0, 1) + number).getBytes(StandardCharsets.US_ASCII);
+        byte[] text(long number, int shard) {
+            return (name().substring(0, 1) + number + " " + shard).getBytes(StandardCharsets.US_ASCII);
         }
 
         static Mark of(String text) {
@@ -42,7 +42,11 @@ record Ticket(long number, long shards, long reopened, long waitedMillis, String
         }
 
         static long number(String text) {
-            return Long.parseLong(text, 1, text.length(), 10);
+            return Long.parseLong(text, 1, text.indexOf(' '), 10);
+        }
+
+        static int shard(String text) {
+            return Integer.parseInt(text, text.indexOf(' ') + 1, text.length(), 10);
         }
     }
 

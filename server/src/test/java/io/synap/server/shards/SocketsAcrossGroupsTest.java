@@ -11,8 +11,11 @@ import io.synap.client.live.Live;
 import io.synap.client.live.LiveItems;
 import io.synap.client.room.From;
 import io.synap.client.room.RoomItem;
+import io.synap.client.room.SharedGroupSettings;
 import io.synap.client.transport.CallObserver;
 import io.synap.client.transport.Command;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.WireEvent;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
 import io.synap.server.value.JsonInput;
@@ -104,16 +107,21 @@ class SocketsAcrossGroupsTest {
     void javaClientKeepsItsOrderAndMissesNothingWhileTheShardMoves() {
         join(client.queues().create("{a}jobs"));
         join(client.rooms().create("{a}room"));
+        join(client.rooms().group("{a}room", "readers").create(From.first(), SharedGroupSettings.unchanged()));
+        Set<String> read = ConcurrentHashMap.newKeySet();
         Set<String> done = ConcurrentHashMap.newKeySet();
         try (Worker _ = client.queues().worker("{a}jobs").handle(delivery -> done.add(delivery.payload()));
+                Worker _ = client.rooms().worker("{a}room", "readers").handle(delivery -> read.add(delivery.value()));
                 LiveItems<RoomItem<String>> room = Live.items(client.rooms().follow("{a}room", From.first()))) {
-            CompletableFuture<Void> moves = CompletableFuture.runAsync(() -> {
-                for (int i = 0; i < MOVES; i++) {
-                    groups.move("{a}", 2 - i % 2);
-                    int before = done.size();
-                    Eventually.until(() -> done.size() > before);
-                }
-            });
+            CompletableFuture<Void> moves = CompletableFuture.runAsync(
+                    () -> {
+                        for (int i = 0; i < MOVES; i++) {
+                            groups.move("{a}", 2 - i % 2);
+                            int before = done.size();
+                            Eventually.until(() -> done.size() > before);
+                        }
+                    },
+                    Thread::startVirtualThread);
             List<CompletionStage<Long>> counts = new ArrayList<>();
             List<CompletionStage<?>> published = new ArrayList<>();
             while (!moves.isDone()) {
@@ -132,7 +140,7 @@ class SocketsAcrossGroupsTest {
                 assertThat(((RoomItem.Event<String>) room.next()).event().value())
                         .isEqualTo(Integer.toString(i));
             }
-            Eventually.until(() -> done.size() == counts.size());
+            Eventually.until(() -> done.size() == counts.size() && read.size() == counts.size());
             assertThat(DISCONNECTS).hasValue(0);
         }
     }
@@ -140,6 +148,7 @@ class SocketsAcrossGroupsTest {
     @Test
     void commandsAboutASubscriptionFollowIt() throws Exception {
         join(client.rooms().create("{b}room"));
+        join(client.topics().create("{b}topic", 2));
         groups.move("{b}", 2);
         join(client.rooms().publish("{b}room", "one"));
         try (JsonSocket socket = socket("/ws")) {
@@ -155,7 +164,7 @@ class SocketsAcrossGroupsTest {
                 assertThat(text(socket.next(), "/success")).isEqualTo("true");
             }
             assertThat(socket.next().toString()).contains("\"s2\"", "one");
-            assertThat(text(socket.ask("stream.subscribe", "{'room':'{b}room'}"), "/payload/subscription"))
+            assertThat(text(socket.ask("topic.subscribe", "{'topic':'{b}topic'}"), "/payload/subscription"))
                     .isEqualTo("s3");
             assertThat(socket.ask("subscription.list", "{}").findValuesAsText("subscription"))
                     .containsExactly("s1", "s2", "s3");
@@ -166,6 +175,28 @@ class SocketsAcrossGroupsTest {
                     .allMatch(end -> text(end, "/code").equals("SHARD_MOVING"));
             assertThat(socket.ask("subscription.list", "{}").findValuesAsText("subscription"))
                     .containsExactly("s1");
+        }
+    }
+
+    @Test
+    void followerOfATopicContinuesInEachPartition() {
+        join(client.topics().create("{p}topic", 2));
+        try (LiveItems<WireEvent> topic =
+                Live.items(client.events("topic.subscribe", Arguments.none().text("topic", "{p}topic")))) {
+            List<String> rooms = topic.next().get("partitions").elements().stream()
+                    .map(each -> each.get("room").text())
+                    .toList();
+            join(client.rooms().publish(rooms.getFirst(), "before"));
+            assertThat(topic.next().get("room").text()).isEqualTo(rooms.getFirst());
+
+            groups.move("{p}", 2);
+            join(client.rooms().publish(rooms.getLast(), "after"));
+
+            assertThat(topic.next().get("partitions").elements())
+                    .allMatch(each -> each.get("recovered").flag());
+            WireEvent next = topic.next();
+            assertThat(next.get("room").text()).isEqualTo(rooms.getLast());
+            assertThat(next.get("offset").integer()).isZero();
         }
     }
 

@@ -30,6 +30,9 @@ final class QueueSource {
     private final SettleCalls settle;
     private final CallMetrics.Counter receives;
 
+    /** The most deliveries by the settings of the queue that was last received from. */
+    private int queueMax;
+
     QueueSource(QueueStore store, MessageJson json, SettleCalls settle, CommandRegistry registry) {
         this.store = store;
         this.json = json;
@@ -103,6 +106,8 @@ final class QueueSource {
         store.commands().access().tick();
         store.queue.set(options.queue().toArray());
         store.consumer.set(options.consumer().toArray());
+        // Before, because the shard can leave at any time afterwards.
+        queueMax = store.maxDeliveries(store.queue);
         int received = store.receive(store.queue, store.consumer, messagesMax, options.leaseMillis(), options.noAck());
         if (received > 0) {
             receives.done(
@@ -117,7 +122,6 @@ final class QueueSource {
     /** Sends the messages that {@link #receive} received last. */
     void send(QueueSubscription.Options options, Outlet outlet) {
         MessageCopies messages = store.receiver().messages();
-        int queueMax = store.maxDeliveries(store.queue);
         if (options.batch() > 1) {
             outlet.send(QueueEvent.all(json, messages, queueMax, options.form()));
             return;

@@ -6,6 +6,7 @@ import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.call.CommandCall;
+import io.synap.server.node.ShardAwayException;
 import io.synap.server.stream.DeliveryBatch;
 import io.synap.server.stream.GroupCommands;
 import io.synap.server.value.NativeText;
@@ -62,7 +63,15 @@ final class GroupStore {
 
     /** Whether the name belongs to an exclusive group and not to a shared one. */
     boolean isExclusive() {
-        return exclusive.has(room(), group) && !exists();
+        if (exists()) {
+            return false;
+        }
+        try {
+            return exclusive.has(room(), group);
+        } catch (ShardAwayException away) {
+            // An exclusive group is always served together with its room.
+            return false;
+        }
     }
 
     /** Sets the room and the group that a command names. */
