@@ -110,8 +110,14 @@ class SocketsAcrossGroupsTest {
         join(client.rooms().group("{a}room", "readers").create(From.first(), SharedGroupSettings.unchanged()));
         Set<String> read = ConcurrentHashMap.newKeySet();
         Set<String> done = ConcurrentHashMap.newKeySet();
-        try (Worker _ = client.queues().worker("{a}jobs").handle(delivery -> done.add(delivery.payload()));
-                Worker _ = client.rooms().worker("{a}room", "readers").handle(delivery -> read.add(delivery.value()));
+        try (Worker _ = client.queues()
+                        .worker("{a}jobs")
+                        .concurrency(64)
+                        .handle(delivery -> done.add(delivery.payload()));
+                Worker _ = client.rooms()
+                        .worker("{a}room", "readers")
+                        .concurrency(64)
+                        .handle(delivery -> read.add(delivery.value()));
                 LiveItems<RoomItem<String>> room = Live.items(client.rooms().follow("{a}room", From.first()))) {
             CompletableFuture<Void> moves = CompletableFuture.runAsync(
                     () -> {
