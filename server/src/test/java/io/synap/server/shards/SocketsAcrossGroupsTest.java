@@ -152,6 +152,25 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
+    void requestForAShardThatHasJustReturnedWaitsForEarlierOnes() {
+        groups.move("{q}", 2);
+        join(client.kv().set("{q}count", "0"));
+        int shard = TwoGroups.shardOf("q");
+        CompletableFuture<Void> move =
+                CompletableFuture.runAsync(() -> groups.move("{q}", 1), Thread::startVirtualThread);
+        Eventually.until(() -> !groups.node(2).engine().shard(shard).isServed());
+        CompletionStage<Long> first = client.kv().increment("{q}count");
+        // Without a pause, because the first request looks for the shard only now and then.
+        while (!groups.node(1).engine().shard(shard).isServed() && !move.isDone()) {
+            Thread.onSpinWait();
+        }
+
+        assertThat(join(client.kv().increment("{q}count"))).isEqualTo(2);
+        assertThat(join(first)).isEqualTo(1);
+        move.join();
+    }
+
+    @Test
     void commandsAboutASubscriptionFollowIt() throws Exception {
         join(client.rooms().create("{b}room"));
         join(client.topics().create("{b}topic", 2));
