@@ -33,6 +33,12 @@ public abstract sealed class ShardReader permits Access {
     /** Whether the present command has changed something that must not be changed twice. */
     boolean hasChanged;
 
+    /** The shards that it has asked for in vain. */
+    private long refused;
+
+    /** See {@link #bar}. */
+    private long barred;
+
     ShardReader(Node node) {
         this.node = node;
         this.time = new BatchTime(node.time());
@@ -80,7 +86,7 @@ public abstract sealed class ShardReader permits Access {
     final Shard lockServed(int index) {
         Shard shard = node.shard(index);
         while (true) {
-            if (shard.isServed()) {
+            if (shard.isServed() && (barred & 1L << index) == 0) {
                 shard.lock();
                 if (shard.isServed()) {
                     return shard;
@@ -106,9 +112,14 @@ public abstract sealed class ShardReader permits Access {
             if (!node.shard(Long.numberOfTrailingZeros(rest)).isServed()) {
                 SynapException refusal = node.groups().refusal(shards, slot);
                 if (refusal != null) {
+                    refused = shards;
                     throw refusal;
                 }
             }
+        }
+        if ((shards & barred) != 0) {
+            refused = shards;
+            throw ShardAwayException.moving(Long.numberOfTrailingZeros(shards & barred));
         }
         used |= shards;
     }
@@ -117,6 +128,17 @@ public abstract sealed class ShardReader permits Access {
     public void beginCommand() {
         used = 0;
         hasChanged = false;
+        refused = 0;
+    }
+
+    /** Treats shards as moving until the next call, because earlier requests of the client for them are in another group. */
+    public void bar(long shards) {
+        barred = shards;
+    }
+
+    /** The shards that the present command has asked for in vain; bit i is shard i. */
+    public long refusedShards() {
+        return refused;
     }
 
     /**
