@@ -33,6 +33,9 @@ public final class AccountChanges {
     private static final int PASSWORD_CHARS_MIN = 8;
     private static final int PASSWORD_CHARS_MAX = 1024;
     private static final int WAITING_MAX = 1_000;
+
+    /** How often a change begins, if other groups of the cluster change accounts at the same time. */
+    private static final int ATTEMPTS_MAX = 8;
     /** Lets people and secret scanners recognise a key. */
     private static final String KEY_PREFIX = "synap_";
 
@@ -59,6 +62,9 @@ public final class AccountChanges {
     private CompletionStage<?> last = CompletableFuture.completedStage(null);
 
     private int waiting;
+
+    /** Null outside a cluster. */
+    private volatile @Nullable AccountCopy copy;
 
     AccountChanges(Accounts accounts, AuditLog audit, Clock clock, SecureRandom random) {
         this.accounts = accounts;
@@ -295,11 +301,37 @@ public final class AccountChanges {
 
     private CompletionStage<Void> write(String record, String json) {
         ensureAdministrator(record, json);
-        return accounts.store().write(record, accounts.directory().version(record), json);
+        return store(record, json);
     }
 
     private CompletionStage<Void> remove(String record) {
-        return accounts.store().write(record, accounts.directory().version(record), null);
+        return store(record, null);
+    }
+
+    private CompletionStage<Void> store(String record, @Nullable String json) {
+        AccountCopy first = copy;
+        return first != null && first.follows()
+                ? first.write(record, json)
+                : accounts.store().write(record, accounts.directory().version(record), json);
+    }
+
+    void copies(AccountCopy ofCluster) {
+        copy = ofCluster;
+    }
+
+    /** Takes over the accounts of the first group of the cluster, between two changes. */
+    CompletionStage<Boolean> refresh() {
+        return inOrder(() -> CompletableFuture.completedStage(true));
+    }
+
+    /** Stores what another group has checked against the accounts with this digest; fails with VERSION_MISMATCH if they have changed. */
+    CompletionStage<Void> decide(long digest, String record, @Nullable String json) {
+        return inOrder(() -> {
+            if (accounts.directory().digest() != digest) {
+                throw new SynapException(ErrorCode.VERSION_MISMATCH, "other requests change the accounts; retry later");
+            }
+            return store(record, json);
+        });
     }
 
     /** Refuses a change after which nobody could administer the server. */
@@ -329,9 +361,23 @@ public final class AccountChanges {
             return CompletableFuture.failedFuture(new SynapException(ErrorCode.OVERLOADED));
         }
         waiting++;
-        CompletionStage<T> next = last.handle((_, _) -> change).thenCompose(Supplier::get);
+        CompletionStage<T> next = last.handle((_, _) -> change).thenCompose(each -> attempt(each, 1));
         last = next.whenComplete((_, _) -> done());
         return next;
+    }
+
+    private <T> CompletionStage<T> attempt(Supplier<CompletionStage<T>> change, int number) {
+        AccountCopy first = copy;
+        if (first == null || !first.follows()) {
+            return change.get();
+        }
+        return first.refresh().thenCompose(_ -> change.get()).exceptionallyCompose(failed -> {
+            boolean overtaken =
+                    failed.getCause() instanceof SynapException known && known.code() == ErrorCode.VERSION_MISMATCH;
+            return overtaken && number < ATTEMPTS_MAX
+                    ? attempt(change, number + 1)
+                    : CompletableFuture.failedStage(failed);
+        });
     }
 
     private synchronized void done() {

@@ -95,13 +95,26 @@ public final class Accounts implements Authenticator, AutoCloseable {
         return issuers;
     }
 
+    Tokens tokens() {
+        return tokens;
+    }
+
+    /** Calls back when {@link Directory#isClosed} becomes true. */
+    public void onClosed(Runnable listener) {
+        store.onChange(record -> {
+            if (record.equals(Directory.CLOSED) && directory.isClosed()) {
+                listener.run();
+            }
+        });
+    }
+
     Logins logins() {
         return logins;
     }
 
     /** Takes over a record that has changed. */
     private void reload(String record) {
-        if (!Directory.isAccount(record)) {
+        if (!Directory.isAccount(record) && !record.equals(Directory.CLOSED)) {
             return;
         }
         synchronized (this) {
@@ -129,7 +142,7 @@ public final class Accounts implements Authenticator, AutoCloseable {
     }
 
     private @Nullable Rights rightsOfGuests(Directory now) {
-        return openWithoutAccounts && now.isEmpty() ? Rights.ALL : null;
+        return openWithoutAccounts && now.isEmpty() && !now.isClosed() ? Rights.ALL : null;
     }
 
     @Override

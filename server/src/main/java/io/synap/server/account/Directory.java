@@ -6,9 +6,12 @@ import io.synap.server.security.Grant;
 import io.synap.server.security.Permission;
 import io.synap.server.security.Rights;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * directory from which it has taken its rights sees that they may have changed.
  */
 public final class Directory {
+    /** The record that a further group of a cluster has while the first one asks clients for credentials. */
+    static final String CLOSED = "accounts required";
+
     private static final String USER = "user/";
     private static final String KEY = "key/";
     private static final String ROLE = "role/";
@@ -27,6 +33,12 @@ public final class Directory {
     private final Map<String, Role> roles = new HashMap<>(Role.BUILT_IN);
     /** The versions of the records, by their names. */
     private final Map<String, Long> versions = new HashMap<>();
+    /** Tell whether another server has the same records. By their names. */
+    private final Map<String, Long> hashes = new HashMap<>();
+
+    private long digest;
+    private boolean closed;
+
     /** Compiled when they are first needed, by the names of users. */
     private final Map<String, Rights> rights = new ConcurrentHashMap<>();
 
@@ -41,6 +53,9 @@ public final class Directory {
         keysByHash.putAll(before.keysByHash);
         roles.putAll(before.roles);
         versions.putAll(before.versions);
+        hashes.putAll(before.hashes);
+        digest = before.digest;
+        closed = before.closed;
     }
 
     /** These accounts after one record has changed; null if it was removed. */
@@ -86,9 +101,13 @@ public final class Directory {
         } else if (record.startsWith(ROLE)) {
             roles.put(name, AccountJson.role(name, stored.json()));
         } else {
+            closed |= record.equals(CLOSED);
             return;
         }
         versions.put(record, stored.version());
+        long hash = hash(record, stored.json());
+        hashes.put(record, hash);
+        digest += hash;
     }
 
     private void forget(String record) {
@@ -100,10 +119,31 @@ public final class Directory {
             if (key != null) {
                 keysByHash.remove(key.hash());
             }
+        } else if (record.equals(CLOSED)) {
+            closed = false;
         } else {
             roles.remove(name);
         }
         versions.remove(record);
+        digest -= Objects.requireNonNullElse(hashes.remove(record), 0L);
+    }
+
+    static long hash(String record, String json) {
+        return HexFormat.fromHexDigitsToLong(Hashes.stamp(record + "\n" + json));
+    }
+
+    Map<String, Long> hashes() {
+        return Collections.unmodifiableMap(hashes);
+    }
+
+    /** The same for directories with the same accounts. */
+    long digest() {
+        return digest;
+    }
+
+    /** Whether this is a further group of a cluster whose first group asks clients for credentials. */
+    public boolean isClosed() {
+        return closed;
     }
 
     /** Whether nobody has an account. Roles alone are none. */

@@ -50,7 +50,8 @@ public final class Tokens {
      */
     record Claims(String subject, String issuer, List<Grant> grants, long acceptedMillis) {}
 
-    private final CompletableFuture<JWTAuth> signer;
+    private volatile String secret;
+    private volatile CompletableFuture<JWTAuth> signer;
     private final Clock clock;
     private final long secondsDefault;
     private final long secondsMax;
@@ -60,6 +61,7 @@ public final class Tokens {
      * @param secondsMax the maximum lifetime of a token
      */
     public Tokens(String secret, long secondsDefault, long secondsMax, Clock clock) {
+        this.secret = secret;
         // Loading the library takes a tenth of a second, for which the start of the server need not wait.
         signer = CompletableFuture.supplyAsync(
                 () -> newSigner(secret),
@@ -78,6 +80,16 @@ public final class Tokens {
                         .addPubSecKey(
                                 new PubSecKeyOptions().setAlgorithm(ALGORITHM).setBuffer(secret))
                         .setJWTOptions(new JWTOptions().setIgnoreExpiration(true)));
+    }
+
+    String secret() {
+        return secret;
+    }
+
+    /** Replaces the secret until the server stops. */
+    void use(String other) {
+        signer = CompletableFuture.completedFuture(newSigner(other));
+        secret = other;
     }
 
     long secondsDefault() {

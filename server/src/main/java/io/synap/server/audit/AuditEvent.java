@@ -1,5 +1,9 @@
 package io.synap.server.audit;
 
+import io.synap.server.shards.Wire;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
 import java.util.Map;
 
 /** What happened. Immutable. Parameters are those of {@link io.synap.server.security.AuditLog#record}. */
@@ -9,6 +13,17 @@ record AuditEvent(String type, String user, String address, Map<String, String> 
     /** Texts can come from clients that have not authenticated, so they are shortened. */
     static AuditEvent of(String type, String user, String address, Map<String, String> details) {
         return new AuditEvent(type, shorten(user), shorten(address), Map.copyOf(details));
+    }
+
+    void writeTo(DataOutputStream out) throws IOException {
+        Wire.write(out, type);
+        Wire.write(out, user);
+        Wire.write(out, address);
+        Wire.write(out, details);
+    }
+
+    static AuditEvent read(DataInputStream in) throws IOException {
+        return new AuditEvent(Wire.text(in), Wire.text(in), Wire.text(in), Wire.texts(in));
     }
 
     private static String shorten(String text) {

@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Appends events to the room of the audit log. Confined to one thread. */
+/** Appends events to the room of the audit log. Thread-safe; callers wait for each other. */
 final class AuditRoom {
     private final ServerEvents events;
     private final byte[] room;
@@ -24,6 +24,10 @@ final class AuditRoom {
         this.settings = new Settings(eventsMax, null, null, null);
     }
 
+    byte[] name() {
+        return room;
+    }
+
     /**
      * Appends an event.
      *
@@ -31,7 +35,7 @@ final class AuditRoom {
      * @param lost how many other events could not be written before it
      * @throws SynapException OUT_OF_MEMORY, OVERLOADED, STORAGE_FAILED
      */
-    void write(AuditEvent event, long count, long lost) throws InterruptedException {
+    synchronized void write(AuditEvent event, long count, long lost) throws InterruptedException {
         events.execute(() -> {
             if (!created) {
                 // The configuration can have another size than the room.

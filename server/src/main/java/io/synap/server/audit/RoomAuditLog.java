@@ -3,7 +3,10 @@ package io.synap.server.audit;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.node.Node;
 import io.synap.server.node.Role;
+import io.synap.server.node.ShardAwayException;
 import io.synap.server.security.AuditLog;
+import io.synap.server.shards.GroupClient.Body;
+import io.synap.server.shards.GroupQuestions;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -32,6 +35,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private static final int COUNTED_MAX = 1_024;
     private static final int EVENT_BYTES_MAX = 64 * 1024;
     private static final long CLOSE_MILLIS_MAX = 5_000;
+    private static final String QUESTION = "audit event";
     private static final AuditEvent STOP = new AuditEvent("", "", "", Map.of());
 
     /** Equal events after one that was written. */
@@ -52,6 +56,9 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private final long repeatNanos;
     private final Thread thread;
 
+    /** Null outside a cluster. */
+    private volatile @Nullable GroupQuestions groups;
+
     /** By event, in the order of their first one. Used only on the thread. */
     private final Map<AuditEvent, Repeats> repeated = new LinkedHashMap<>();
 
@@ -67,6 +74,16 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
         this.repeatNanos = TimeUnit.MILLISECONDS.toNanos(repeatMillis);
         thread = Thread.ofPlatform().name("synap-audit").daemon().unstarted(this::run);
         thread.start();
+    }
+
+    /** Exchanges events with the other groups of the cluster; one of them serves the room. */
+    public void connect(GroupQuestions questions) {
+        groups = questions;
+        questions.on(QUESTION, in -> {
+            room.write(AuditEvent.read(in), in.readLong(), in.readLong());
+            questions.confirm();
+            return Body.NONE;
+        });
     }
 
     @Override
@@ -142,15 +159,32 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
         }
         long lostBefore = unreported.getAndSet(0);
         try {
-            room.write(event, count, lostBefore);
+            writeAnywhere(event, count, lostBefore);
         } catch (SynapException refused) {
             unreported.addAndGet(lostBefore);
             lose();
             LOG.warn("an event of the audit log was lost: {} {}", event.type(), refused.getMessage());
+            logLine(event, count);
         } catch (RuntimeException failed) {
             unreported.addAndGet(lostBefore);
             lose();
             LOG.error("an event of the audit log was lost: {}", event.type(), failed);
+        }
+    }
+
+    private void writeAnywhere(AuditEvent event, long count, long lostBefore) throws InterruptedException {
+        try {
+            room.write(event, count, lostBefore);
+        } catch (ShardAwayException away) {
+            GroupQuestions questions = groups;
+            if (questions == null) {
+                throw away;
+            }
+            questions.tellOwner(room.name(), QUESTION, out -> {
+                event.writeTo(out);
+                out.writeLong(count);
+                out.writeLong(lostBefore);
+            });
         }
     }
 

@@ -10,6 +10,7 @@ import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.server.node.Access;
 import io.synap.server.node.Node;
 import io.synap.server.node.OperationBatch;
+import io.synap.server.node.ShardAwayException;
 import io.synap.server.stream.RoomAudience;
 import io.synap.server.stream.ServerEvents;
 import io.synap.server.stream.StreamCommands;
@@ -58,29 +59,23 @@ final class CompletionRooms {
     }
 
     /**
-     * Creates the missing rooms of a requester.
+     * Creates a room of a requester if it is missing.
      *
      * @throws SynapException as {@link #write}
      */
-    void open(Requester by) throws InterruptedException {
-        events.execute(() -> {
-            for (Bytes room : by.rooms()) {
-                make(room.toArray());
-            }
-        });
+    void open(Bytes room) throws InterruptedException {
+        events.execute(() -> make(room.toArray()));
     }
 
     /**
-     * Appends the event to each of the requester's rooms, and creates missing rooms.
+     * Appends the event to a room of its requester, which is created if it is missing.
      *
-     * @throws SynapException LIMIT_REACHED, OUT_OF_MEMORY, OVERLOADED, STORAGE_FAILED
+     * @throws SynapException LIMIT_REACHED, OUT_OF_MEMORY, OVERLOADED, STORAGE_FAILED; a {@link ShardAwayException}
      */
-    void write(CompletionEvent event) throws InterruptedException {
+    void write(Bytes room, CompletionEvent event) throws InterruptedException {
         events.execute(() -> {
-            for (Bytes room : event.by().rooms()) {
-                make(room.toArray());
-                append(room.toArray(), event);
-            }
+            make(room.toArray());
+            append(room.toArray(), event);
         });
     }
 
@@ -115,7 +110,7 @@ final class CompletionRooms {
         int removed = 0;
         access.tick();
         for (int shard = 0; shard < Slots.SHARDS; shard++) {
-            for (Bytes room : idle(shard)) {
+            for (Bytes room : access.shard(shard).isServed() ? idle(shard) : List.<Bytes>of()) {
                 removed += remove(shard, room) ? 1 : 0;
             }
         }

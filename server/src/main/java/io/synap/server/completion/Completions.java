@@ -1,11 +1,15 @@
 package io.synap.server.completion;
 
+import io.synap.protocol.Slots;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.node.Node;
 import io.synap.server.node.Role;
+import io.synap.server.node.ShardAwayException;
+import io.synap.server.shards.GroupQuestions;
 import io.synap.server.stream.RoomAudience;
 import io.synap.server.stream.StreamLimits;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -32,10 +36,10 @@ public final class Completions implements RedriveObserver, AutoCloseable {
     private static final long CLOSE_MILLIS_MAX = 5_000;
 
     /** A task for the thread. */
-    private sealed interface Task {
-        record Open(Requester by) implements Task {}
+    sealed interface Task {
+        record Open(Bytes room) implements Task {}
 
-        record Write(CompletionEvent event) implements Task {}
+        record Write(Bytes room, CompletionEvent event) implements Task {}
 
         record Watch(RedriveWatcher.Watched redrive) implements Task {}
 
@@ -48,6 +52,9 @@ public final class Completions implements RedriveObserver, AutoCloseable {
     private final RedriveWatcher redrives;
     private final Thread thread;
     private volatile boolean stopped;
+
+    /** Null outside a cluster. */
+    private volatile @Nullable CompletionRelay relay;
 
     /**
      * Starts the thread.
@@ -64,6 +71,11 @@ public final class Completions implements RedriveObserver, AutoCloseable {
         thread.start();
     }
 
+    /** Exchanges tasks with the other groups of the cluster, which serve some of the rooms. */
+    public void connect(GroupQuestions questions) {
+        relay = new CompletionRelay(questions, task -> !stopped && tasks.offer(task));
+    }
+
     /** The operation that was requested. */
     public record Subject(String type, String aggregateType, String aggregateId) {}
 
@@ -73,16 +85,17 @@ public final class Completions implements RedriveObserver, AutoCloseable {
         if (!by.isKnown()) {
             return operation;
         }
-        put(new Task.Open(by));
+        open(by);
         return operation.whenComplete((result, failure) -> {
             Map<String, Object> members = failure == null ? data.apply(result) : Map.of();
-            put(new Task.Write(new CompletionEvent(
-                    by,
-                    subject.type(),
-                    subject.aggregateType(),
-                    subject.aggregateId(),
-                    members,
-                    text(subject.type(), failure))));
+            writes(new CompletionEvent(
+                            by,
+                            subject.type(),
+                            subject.aggregateType(),
+                            subject.aggregateId(),
+                            members,
+                            text(subject.type(), failure)))
+                    .forEach(this::put);
         });
     }
 
@@ -103,9 +116,20 @@ public final class Completions implements RedriveObserver, AutoCloseable {
     @Override
     public void started(Requester by, Bytes source, Bytes group) {
         if (by.isKnown()) {
-            put(new Task.Open(by));
+            open(by);
             put(new Task.Watch(new RedriveWatcher.Watched(by, source, group)));
         }
+    }
+
+    /** Creates the rooms, so that the requester can subscribe to them. */
+    private void open(Requester by) {
+        by.rooms().forEach(room -> put(new Task.Open(room)));
+    }
+
+    private static List<Task> writes(CompletionEvent event) {
+        return event.by().rooms().stream()
+                .<Task>map(room -> new Task.Write(room, event))
+                .toList();
     }
 
     private void put(Task task) {
@@ -128,7 +152,9 @@ public final class Completions implements RedriveObserver, AutoCloseable {
                 } else if (task instanceof Task.Write lost) {
                     LOG.info("only a primary reports the results of operations: {}", lost.event());
                 }
-                endedRedrives().forEach(this::write);
+                for (Task each : checkRedrives()) {
+                    run(each);
+                }
                 if (System.nanoTime() - swept >= TimeUnit.MILLISECONDS.toNanos(SWEEP_MILLIS)) {
                     if (isPrimary) {
                         sweep();
@@ -142,45 +168,44 @@ public final class Completions implements RedriveObserver, AutoCloseable {
     }
 
     private void run(Task task) throws InterruptedException {
-        switch (task) {
-            case Task.Open open -> open(open.by());
-            case Task.Write write -> write(write.event());
-            case Task.Watch watch -> watch(watch.redrive());
-            case Task.Stop _ -> {}
+        try {
+            runAnywhere(task);
+        } catch (RuntimeException failed) {
+            LOG.error("the result of an operation cannot be reported: {}", task, failed);
         }
     }
 
-    private List<CompletionEvent> endedRedrives() {
+    private void runAnywhere(Task task) throws InterruptedException {
         try {
-            return redrives.ended();
+            switch (task) {
+                case Task.Open open -> rooms.open(open.room());
+                case Task.Write write -> rooms.write(write.room(), write.event());
+                case Task.Watch watch -> watch(watch.redrive());
+                case Task.Stop _ -> {}
+            }
+        } catch (ShardAwayException away) {
+            CompletionRelay groups = relay;
+            if (groups == null) {
+                throw away;
+            }
+            groups.send(task);
+        }
+    }
+
+    /** What follows from the redrives that have ended, or have moved to another group of the cluster. */
+    private List<Task> checkRedrives() {
+        List<Task> next = new ArrayList<>();
+        try {
+            redrives.ended().forEach(event -> next.addAll(writes(event)));
+            redrives.moved().forEach(redrive -> next.add(new Task.Watch(redrive)));
         } catch (RuntimeException failed) {
             LOG.error("redrives cannot be checked", failed);
-            return List.of();
         }
-    }
-
-    /** Creates the rooms, so that the requester can subscribe to them. */
-    private void open(Requester by) {
-        try {
-            rooms.open(by);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        } catch (RuntimeException failed) {
-            LOG.error("the rooms of a requester cannot be created: {}", by, failed);
-        }
-    }
-
-    private void write(CompletionEvent event) {
-        try {
-            rooms.write(event);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        } catch (RuntimeException failed) {
-            LOG.error("the result of an operation cannot be reported: {}", event, failed);
-        }
+        return next;
     }
 
     private void watch(RedriveWatcher.Watched redrive) {
+        rooms.access().ensureServed(1L << Slots.shardOf(redrive.source().toArray()));
         if (redrives.isFull()) {
             LOG.error("the result of a redrive will not be reported: too many are watched ({})", redrive);
         } else {

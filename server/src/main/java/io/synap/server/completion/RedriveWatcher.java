@@ -12,6 +12,7 @@ import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.NameText;
 import io.synap.server.node.Access;
+import io.synap.server.node.Groups;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,6 +51,16 @@ final class RedriveWatcher {
         watched.add(redrive);
     }
 
+    /** Removes and returns the redrives whose shards another group of the cluster serves by now. */
+    List<Watched> moved() {
+        Groups groups = access.groups();
+        List<Watched> moved = watched.stream()
+                .filter(each -> groups.owner(Slots.shardOf(each.source().toArray())) != groups.self())
+                .toList();
+        watched.removeAll(moved);
+        return moved;
+    }
+
     /** Removes and returns the redrives that have ended. */
     List<CompletionEvent> ended() {
         List<CompletionEvent> ended = new ArrayList<>();
@@ -72,6 +83,9 @@ final class RedriveWatcher {
         Memory.copy(source, 0, address, source.length);
         try {
             var shard = access.openAt(Slots.shardOf(source));
+            if (!shard.isServed()) {
+                return null;
+            }
             if (redrive.group().length() == 0) {
                 Queue queue = shard.queues().find(address, source.length);
                 return queue == null ? gone(redrive) : ofQueue(redrive, queue.redrive());

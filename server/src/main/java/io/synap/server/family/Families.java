@@ -80,7 +80,7 @@ public final class Families {
                 setup.redrives(),
                 metrics.processing(),
                 commands);
-        var _ = new PresenceFamily(feeds, setup.limits(), commands);
+        var _ = new PresenceFamily(feeds, access, setup.limits(), commands);
         livePaths.addAll(streams.livePaths());
         queues = new QueueFamily(access, setup.queues(), setup.limits(), setup.redrives(), commands);
         livePaths.addAll(queues.livePaths());

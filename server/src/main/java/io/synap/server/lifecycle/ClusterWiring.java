@@ -43,7 +43,8 @@ final class ClusterWiring {
                 Replication copies,
                 Telemetry telemetry,
                 Supplier<ClientPorts> ports,
-                Runnable restart)
+                Runnable restart,
+                GroupWiring features)
                 throws IOException;
     }
 
@@ -83,7 +84,8 @@ final class ClusterWiring {
             Replication copies,
             Telemetry telemetry,
             Supplier<ClientPorts> ports,
-            Runnable restart)
+            Runnable restart,
+            GroupWiring features)
             throws IOException {
         String self = config.cluster().node();
         AgreedLog agreed = storage.agreed();
@@ -105,6 +107,7 @@ final class ClusterWiring {
                 ports,
                 copies::port,
                 restart));
+        features.connect(membership.groups());
         membership.start();
         telemetry.add(new ClusterMetrics(membership, storage.node().time()));
         return membership;

@@ -1,19 +1,30 @@
 package io.synap.server.lifecycle;
 
+import io.synap.server.account.Accounts;
 import io.synap.server.command.AccessControl;
 import io.synap.server.command.QuotaRule;
 import io.synap.server.command.RoleRule;
 import io.synap.server.config.RateLimitConfig;
+import io.synap.server.config.SynapConfig;
 import io.synap.server.node.Node;
 import io.synap.server.quota.QuotaSettings;
 import io.synap.server.quota.QuotaSettings.Rate;
 import io.synap.server.quota.Quotas;
+import io.synap.server.security.Authenticator;
 import java.util.ArrayList;
 import java.util.List;
 
 /** The rules of access control: the role of the node, and the rate limits of the configuration. No state. */
 final class RuleWiring {
     private RuleWiring() {}
+
+    static AccessControl control(SynapConfig config, Node node, Accounts accounts, List<AccessControl.Rule> more) {
+        List<AccessControl.Rule> rules = rules(node, more, config.rateLimit());
+        if (config.cluster().enabled() && !config.auth().enabled()) {
+            rules.addFirst(new GroupWiring.ClosedRule(accounts));
+        }
+        return new AccessControl(config.auth().enabled() ? accounts : Authenticator.OPEN, rules);
+    }
 
     static List<AccessControl.Rule> rules(Node node, List<AccessControl.Rule> more, RateLimitConfig config) {
         List<AccessControl.Rule> rules = new ArrayList<>();

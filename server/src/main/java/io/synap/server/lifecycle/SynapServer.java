@@ -21,7 +21,6 @@ import io.synap.server.node.Expiry;
 import io.synap.server.pubsub.PubSub;
 import io.synap.server.replica.Replication;
 import io.synap.server.resp.RespServer;
-import io.synap.server.security.Authenticator;
 import io.synap.server.telemetry.LoopDelays;
 import io.synap.server.telemetry.NamedFamily;
 import io.synap.server.telemetry.Telemetry;
@@ -213,9 +212,7 @@ public final class SynapServer {
         audit = events;
         Accounts opened = AccountWiring.open(config, storage.node(), events, clock);
         accounts = opened;
-        AccessControl control = new AccessControl(
-                config.auth().enabled() ? opened : Authenticator.OPEN,
-                RuleWiring.rules(storage.node(), rules, config.rateLimit()));
+        AccessControl control = RuleWiring.control(config, storage.node(), opened, rules);
         Operations operations = new Operations(storage, expiry, rooms.completions(), end::countDown, live);
         watch();
         Replication copies =
@@ -258,7 +255,8 @@ public final class SynapServer {
         // Replicas are told where clients connect.
         copies.start();
         if (group != null) {
-            membership = joining.join(config, group, storage, copies, telemetry, this::clientPorts, this::restart);
+            GroupWiring all = new GroupWiring(config.auth(), opened, pubSub, events, rooms.completions());
+            membership = joining.join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
         }
         tls.watch();
     }

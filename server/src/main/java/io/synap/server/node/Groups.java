@@ -48,11 +48,22 @@ public final class Groups {
     private volatile int self = FIRST;
     private volatile List<Integer> others = List.of();
 
+    private volatile Gathering gathering = Gathering.NONE;
+
     Groups(Engine engine) {
         this.engine = engine;
         for (int shard = 0; shard < Slots.SHARDS; shard++) {
             placed(shard);
         }
+    }
+
+    /** Executes commands on all shards, unless this node {@link #servesAll}. */
+    public Gathering gathering() {
+        return gathering;
+    }
+
+    public void gathering(Gathering ofCluster) {
+        gathering = ofCluster;
     }
 
     /** The number of this node's group. */

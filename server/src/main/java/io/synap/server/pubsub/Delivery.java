@@ -2,6 +2,7 @@ package io.synap.server.pubsub;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * A published message and its receivers on all event loops. Immutable. An event loop handles a message for all its
@@ -12,10 +13,15 @@ import java.util.List;
 record Delivery(Message message, Route route, List<Subscription> chosen) {
     /** Selects the receivers of a message. */
     static Delivery of(Message message, Route route) {
+        return of(message, route, _ -> true);
+    }
+
+    /** @param receives whether a queue group gets the message here */
+    static Delivery of(Message message, Route route, Predicate<QueueGroup> receives) {
         List<Subscription> chosen = List.of();
         for (PatternSubscribers subscribers : route.patterns()) {
             for (QueueGroup group : subscribers.groups()) {
-                Subscription next = group.choose(message);
+                Subscription next = receives.test(group) ? group.choose(message) : null;
                 if (next != null) {
                     chosen = chosen.isEmpty() ? new ArrayList<>(2) : chosen;
                     chosen.add(next);

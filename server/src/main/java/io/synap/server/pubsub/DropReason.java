@@ -7,7 +7,9 @@ public enum DropReason {
     /** Too many messages waited for the subscriber's event loop. */
     LOOP_BACKLOG,
     /** The subscriber's buffer was full and its policy is to drop the oldest messages. */
-    SUBSCRIBER_BUFFER;
+    SUBSCRIBER_BUFFER,
+    /** Another group of the cluster did not answer, or too many messages waited for it. */
+    OTHER_GROUP;
 
     private final String label = name().toLowerCase(Locale.ROOT);
 

@@ -46,6 +46,11 @@ public final class Message {
         this.timeMillis = timeMillis;
     }
 
+    /** Whether the server has published it about a key or a room. */
+    boolean isOfServer() {
+        return subject != null;
+    }
+
     /** Whether the client may receive it. A message about a key or a room is only for clients that may read it. */
     boolean isFor(Subscriber client) {
         Subject about = subject;

@@ -78,7 +78,7 @@ final class PatternSubscribers {
                 return each;
             }
         }
-        QueueGroup made = new QueueGroup(name);
+        QueueGroup made = new QueueGroup(pattern, name);
         QueueGroup[] more = Arrays.copyOf(groups, groups.length + 1);
         more[more.length - 1] = made;
         groups = more;

@@ -49,6 +49,9 @@ public final class PubSub {
     private final LongAdder slowConsumers = new LongAdder();
     private final Map<DropReason, LongAdder> dropped = new EnumMap<>(DropReason.class);
 
+    /** Null outside a cluster. */
+    private volatile @Nullable GroupBridge bridge;
+
     /** @param meters creates the counters of an event loop */
     public PubSub(PubSubLimits limits, Clock clock, Supplier<PubSubMeter> meters) {
         this.limits = limits;
@@ -197,19 +200,51 @@ public final class PubSub {
 
     private int publishFromOutside(Message message) {
         byte[] channel = message.channel();
-        Route route = subscriptionIndex.find(channel, ChannelHash.of(channel), false);
+        Route route = route(channel, false);
         synchronized (outside) {
             outside.published(outside.topic(channel, route.hasSubscribers()));
         }
         outsidePublished.increment();
         Delivery delivery = Delivery.of(message, route);
+        forward(delivery);
+        deliver(delivery);
+        return delivery.receivers();
+    }
+
+    Route route(byte[] channel, boolean sharded) {
+        return subscriptionIndex.find(channel, ChannelHash.of(channel), sharded);
+    }
+
+    /** Hands a message to the event loops of its receivers. */
+    void deliver(Delivery delivery) {
         for (PubSubLoop each : loops) {
             if (delivery.isFor(each)) {
                 each.offer(delivery);
                 each.wake();
             }
         }
-        return delivery.receivers();
+    }
+
+    long nextId() {
+        return ids.incrementAndGet();
+    }
+
+    void bridge(GroupBridge ofCluster) {
+        bridge = ofCluster;
+    }
+
+    /** Whether a message can have receivers in other groups of the cluster. */
+    boolean hasOtherGroups() {
+        GroupBridge others = bridge;
+        return others != null && others.hasOthers();
+    }
+
+    /** Sends a client's message to the other groups of the cluster. Notifications stay in their group. */
+    void forward(Delivery delivery) {
+        GroupBridge others = bridge;
+        if (others != null && others.hasOthers() && !delivery.message().isOfServer()) {
+            others.forward(delivery);
+        }
     }
 
     void checkChannel(int length) {

@@ -159,7 +159,7 @@ public final class PubSubLoop {
         hub.checkPayload(payloadLength);
         int place = find(channel, channelLength, sharded);
         Route route = routeAt(place);
-        if (!route.hasSubscribers()) {
+        if (!route.hasSubscribers() && !hub.hasOtherGroups()) {
             published(place);
             return 0;
         }
@@ -213,10 +213,11 @@ public final class PubSubLoop {
     private int publish(Message message, int place) {
         published(place);
         Route route = routeAt(place);
-        if (!route.hasSubscribers()) {
+        if (!route.hasSubscribers() && !hub.hasOtherGroups()) {
             return 0;
         }
         Delivery delivery = Delivery.of(message, route);
+        hub.forward(delivery);
         for (PubSubLoop each : hub.loops()) {
             if (!delivery.isFor(each)) {
                 continue;

@@ -15,12 +15,20 @@ final class QueueGroup {
     private final AtomicInteger turn = new AtomicInteger();
     private volatile Subscription[] members = NOBODY;
 
-    QueueGroup(String name) {
+    private final Pattern pattern;
+
+    QueueGroup(Pattern pattern, String name) {
+        this.pattern = pattern;
         this.name = name;
     }
 
     String name() {
         return name;
+    }
+
+    /** The same in all groups of a cluster. */
+    String key() {
+        return pattern.kind() + " " + pattern.length() + " " + pattern.latin1() + name;
     }
 
     int count() {

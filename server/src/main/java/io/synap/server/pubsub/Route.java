@@ -36,6 +36,10 @@ final class Route {
         return channel;
     }
 
+    boolean isSharded() {
+        return sharded;
+    }
+
     int hash() {
         return hash;
     }

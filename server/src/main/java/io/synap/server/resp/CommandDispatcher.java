@@ -4,6 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.command.AccessControl;
+import io.synap.server.command.CommandFlag;
 import io.synap.server.command.LeaderCommands;
 import io.synap.server.node.Access;
 import io.synap.server.node.Node;
@@ -136,7 +137,8 @@ final class CommandDispatcher {
         if (connection.takeLeaderMissing()) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
-        if (client.knowsSlots()) {
+        // As in Redis Cluster, channels belong to no slot.
+        if (client.knowsSlots() && !command.spec().has(CommandFlag.PUBSUB)) {
             ClusterCommands.redirect(node, command.spec().keys(), arguments);
         }
         return true;

@@ -14,9 +14,11 @@ import io.synap.server.shards.GroupClient.Body;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,10 +40,23 @@ final class GroupChanges {
     private final ShardWriter writer;
     private final ReentrantLock changing = new ReentrantLock();
 
+    private volatile @Nullable JoinTerms terms;
+
     GroupChanges(GroupClients clients, ShardWriter writer) {
         this.node = clients.node();
         this.clients = clients;
         this.writer = writer;
+    }
+
+    void require(JoinTerms required) {
+        terms = required;
+    }
+
+    private Body offer(GroupList list) {
+        return out -> {
+            out.writeUTF(list.print());
+            Objects.requireNonNull(terms).offer(out);
+        };
     }
 
     /** Makes a cluster without data a further group, and answers its number. It can be repeated. */
@@ -55,7 +70,7 @@ final class GroupChanges {
                 .with(Groups.FIRST, clients.members(Groups.FIRST)));
         try (GroupClient client = new GroupClient(clients.own(), () -> members, list::cluster, GroupClients.PATIENCE)) {
             // The first question only checks, so that a mistake uses up no number.
-            int known = client.ask(JOIN, out -> out.writeUTF(list.print())).readInt();
+            int known = client.ask(JOIN, offer(list)).readInt();
             int number = known != 0 ? known : join(client);
             var _ = change(present -> present.with(number, members));
             LOG.info("the cluster has a group {}: {}", number, GroupList.print(members));
@@ -67,7 +82,7 @@ final class GroupChanges {
         GroupList list = change(
                 present -> new GroupList(present.cluster(), present.self(), present.last() + 1, present.members()));
         GroupList its = new GroupList(list.cluster(), list.last(), list.last(), list.members());
-        return client.ask(JOIN, out -> out.writeUTF(its.print())).readInt();
+        return client.ask(JOIN, offer(its)).readInt();
     }
 
     /**
@@ -94,6 +109,7 @@ final class GroupChanges {
                     operations.execute(shard, new SystemOperation.Place(new Placement(State.AWAY, Groups.FIRST, 0)));
                 }
             });
+            Objects.requireNonNull(terms).accept(in, !checks);
             if (!checks) {
                 writer.keep(offered);
                 LOG.info("this cluster has become group {} of another one", offered.self());

@@ -54,6 +54,7 @@ public final class GroupOffice implements AutoCloseable {
     private final Arrivals arrivals;
     private final Departures departures;
     private final GroupChanges changes;
+    private final GroupQuestions features;
     private final Map<String, Handler> handlers = new ConcurrentHashMap<>();
     private final Semaphore questions = new Semaphore(QUESTIONS_MAX);
 
@@ -75,6 +76,8 @@ public final class GroupOffice implements AutoCloseable {
         this.arrivals = new Arrivals(node, writer);
         this.departures = new Departures(log, writer, clients, threads);
         this.changes = new GroupChanges(clients, writer);
+        this.features = new GroupQuestions(clients, writer, threads, handlers::put);
+        node.groups().gathering(features);
         on(GroupState.QUESTION, question -> this::describe);
         on(Arrivals.BEGIN, arrivals::begin);
         on(Arrivals.PIECE, arrivals::piece);
@@ -87,6 +90,16 @@ public final class GroupOffice implements AutoCloseable {
     /** Sets who answers one kind of question. */
     public void on(String kind, Handler handler) {
         handlers.put(kind, handler);
+    }
+
+    /** For the features of the server. */
+    public GroupQuestions questions() {
+        return features;
+    }
+
+    /** Sets what a group has to meet that is added. */
+    public void require(JoinTerms terms) {
+        changes.require(terms);
     }
 
     public GroupClients clients() {
@@ -234,6 +247,7 @@ public final class GroupOffice implements AutoCloseable {
     @Override
     public void close() {
         threads.shutdownNow();
+        features.close();
         try {
             if (!threads.awaitTermination(CLOSE_SECONDS_MAX, TimeUnit.SECONDS)) {
                 LOG.error("the work for other groups has not ended after {} s", CLOSE_SECONDS_MAX);

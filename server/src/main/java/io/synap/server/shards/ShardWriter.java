@@ -1,5 +1,6 @@
 package io.synap.server.shards;
 
+import io.synap.protocol.Slots;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.OperationCodec;
@@ -74,6 +75,20 @@ final class ShardWriter {
             }
             operations.execute(shard, new SystemOperation.Place(to));
         });
+    }
+
+    /** Returns when a majority has all that was executed until now. */
+    void confirm() throws IOException, InterruptedException {
+        await(observeAll());
+    }
+
+    private synchronized long observeAll() {
+        for (int index = 0; index < Slots.SHARDS; index++) {
+            var _ = access.openAt(index);
+            access.close();
+        }
+        access.endBatch();
+        return access.takeAwaited();
     }
 
     private synchronized long execute(long shards, Change change) throws IOException, InterruptedException {

@@ -55,8 +55,10 @@ final class CompletionRoomsTest {
     }
 
     private void tell(String request, String user) throws InterruptedException {
-        rooms.write(
-                new CompletionEvent(new Requester(request, user), "backup", "backup", "b", Map.of("files", 1), null));
+        Requester by = new Requester(request, user);
+        for (Bytes room : by.rooms()) {
+            rooms.write(room, new CompletionEvent(by, "backup", "backup", "b", Map.of("files", 1), null));
+        }
     }
 
     private List<String> names() {

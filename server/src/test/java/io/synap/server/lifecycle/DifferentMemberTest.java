@@ -81,9 +81,9 @@ final class DifferentMemberTest {
                 Clock.systemUTC(),
                 List.of(),
                 TracingWiring.start(Map.of()),
-                (now, group, storage, copies, telemetry, ports, restart) -> {
+                (now, group, storage, copies, telemetry, ports, restart, features) -> {
                     loaded.put(now.cluster().node(), storage);
-                    return ClusterWiring.join(now, group, storage, copies, telemetry, ports, restart);
+                    return ClusterWiring.join(now, group, storage, copies, telemetry, ports, restart, features);
                 });
     }
 

@@ -81,7 +81,7 @@ public final class TwoGroups implements AutoCloseable {
         return "n1@127.0.0.1:" + ports.get(group - 1);
     }
 
-    public void start(int group) throws IOException {
+    public void start(int group, String... further) throws IOException {
         List<String> all = new ArrayList<>(List.of(
                 "persistence.dir=" + folder.resolve("group" + group),
                 "http.port=" + httpPort(group),
@@ -90,6 +90,7 @@ public final class TwoGroups implements AutoCloseable {
                 "cluster.enabled=true",
                 "cluster.nodes=[" + member(group) + "]"));
         all.addAll(settings);
+        all.addAll(List.of(further));
         servers.set(group - 1, TestServer.start(SynapConfig.load(null, Map.of(), all)));
     }
 

@@ -42,7 +42,7 @@ final class KeyCalls {
                 .add("key.rename", call -> rename(call, false))
                 .add("key.renamenx", call -> rename(call, true))
                 .add("key.copy", this::copy)
-                .add("key.randomkey", this::randomKey)
+                .add("key.randomkey", replies::randomKey)
                 .add("memory.usage", this::usage);
     }
 
@@ -120,12 +120,6 @@ final class KeyCalls {
         store.source(call);
         store.destination(call);
         replies.moved(call.out(), store.copy(call.payload().flag("replace")));
-    }
-
-    private void randomKey(CommandCall call) {
-        ValueOutput out = call.out().beginObject().name("key");
-        replies.randomKey(out);
-        out.endObject();
     }
 
     private void usage(CommandCall call) {

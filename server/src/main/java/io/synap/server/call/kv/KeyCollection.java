@@ -39,11 +39,10 @@ public final class KeyCollection {
         String prefix = arguments.textOrNull("prefix");
         int limit = batches.limit(arguments);
         AllowedNames allowed = call.allowed();
-        KeyScan scan = KeyScan.page(
+        KeyScan scan = new KeyScan(
                 store.access(),
                 allowed,
-                pattern,
-                prefix,
+                new KeyFilter(pattern, prefix),
                 arguments.textOrNull("cursor"),
                 limit,
                 PAGE_VISITS_MAX,
@@ -51,7 +50,7 @@ public final class KeyCollection {
                 (out, count, cursor) -> {
                     ListPage.metadata(out, limit);
                     out.name("cursor").any(cursor);
-                    if (prefix == null && pattern == null && allowed.isAll()) {
+                    if (prefix == null && pattern == null && allowed.isAll() && store.servesAll()) {
                         out.name("total").number(replies.keyCount());
                     }
                     out.endObject().endObject();
@@ -65,7 +64,7 @@ public final class KeyCollection {
         if (!"all".equals(call.arguments().textOrNull("confirm"))) {
             throw Fields.invalid("this deletes all keys; confirm it with confirm=all");
         }
-        call.out().beginObject().name("flushed").number(store.flush()).endObject();
+        replies.flush(call);
     }
 
     public void get(CommandCall call) {

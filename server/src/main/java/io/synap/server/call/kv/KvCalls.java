@@ -9,6 +9,7 @@ import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.call.CommandCall;
 import io.synap.server.call.CommandRegistry;
 import io.synap.server.call.Slice;
+import io.synap.server.node.Access;
 import io.synap.server.security.Permission;
 import io.synap.server.value.Fields;
 import io.synap.server.value.LargeBody;
@@ -16,6 +17,7 @@ import io.synap.server.value.NativeText;
 import io.synap.server.value.Parameters;
 import io.synap.server.value.ValueJson;
 import io.synap.server.value.ValueOutput;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -209,32 +211,36 @@ final class KvCalls {
 
     private void scan(CommandCall call) {
         Fields payload = call.payload();
-        int limit = batches.limit(payload);
         // Clients without support for cursors expect all keys in one page, so only the limit ends a page early.
-        KeyScan scan = KeyScan.page(
-                store.access(),
-                call.allowed(),
-                payload.textOrNull("pattern"),
-                payload.textOrNull("prefix"),
-                payload.textOrNull("cursor"),
-                limit,
-                Long.MAX_VALUE,
-                KvCalls::writeName,
-                KvCalls::endNames);
-        call.out().beginObject().name("keys").beginArray();
-        call.defer(scan);
+        list(call, payload.textOrNull("cursor"), batches.limit(payload));
     }
 
     private void keys(CommandCall call) {
-        call.out().beginObject().name("keys").beginArray();
-        Fields payload = call.payload();
-        call.defer(KeyScan.all(
-                store.access(),
-                call.allowed(),
-                payload.textOrNull("pattern"),
-                payload.textOrNull("prefix"),
-                KvCalls::writeName,
-                KvCalls::endNames));
+        list(call, null, Integer.MAX_VALUE);
+    }
+
+    private void list(CommandCall call, @Nullable String cursor, int limit) {
+        KeyFilter filter = KeyFilter.of(call.payload());
+        Access access = store.access();
+        if (store.servesAll()) {
+            KeyScan scan = new KeyScan(
+                    access,
+                    call.allowed(),
+                    filter,
+                    cursor,
+                    limit,
+                    KeyScan.WHOLE,
+                    KvCalls::writeName,
+                    KvCalls::endNames);
+            call.out().beginObject().name("keys").beginArray();
+            call.defer(scan);
+            return;
+        }
+        call.await(KeysOfGroups.scan(access, call.allowed(), filter, cursor, limit), page -> {
+            ValueOutput out = call.out().beginObject().name("keys").beginArray();
+            page.keys().forEach(key -> replies.key(out, key));
+            endNames(out, page.keys().size(), page.cursor());
+        });
     }
 
     private static void writeName(ValueOutput out, long entry) {
@@ -247,10 +253,16 @@ final class KvCalls {
     }
 
     private void size(CommandCall call) {
-        call.out().beginObject().name("size").number(replies.keyCount()).endObject();
+        Consumer<Long> reply =
+                size -> call.out().beginObject().name("size").number(size).endObject();
+        if (store.servesAll()) {
+            reply.accept(replies.keyCount());
+        } else {
+            call.await(KeysOfGroups.count(store.access()), reply);
+        }
     }
 
     private void flush(CommandCall call) {
-        call.out().beginObject().name("flushed").number(store.flush()).endObject();
+        replies.flush(call);
     }
 }

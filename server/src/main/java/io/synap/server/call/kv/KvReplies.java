@@ -5,6 +5,7 @@ import io.synap.engine.family.Outcome;
 import io.synap.engine.kv.Entry;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
 import io.synap.server.call.CommandCall;
 import io.synap.server.call.system.Admin;
 import io.synap.server.kv.KvCommands.Move;
@@ -12,6 +13,7 @@ import io.synap.server.value.LargeBody;
 import io.synap.server.value.NativeText;
 import io.synap.server.value.ValueJson;
 import io.synap.server.value.ValueOutput;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,7 @@ public final class KvReplies {
     private static final long EXACT_MAX = (1L << 53) - 1;
 
     private final KvStore store;
+    private final NativeText gathered = new NativeText();
     private final Engine engine;
     private final Admin admin;
     private final RandomGenerator random;
@@ -196,8 +199,41 @@ public final class KvReplies {
         return exists() ? "string" : "none";
     }
 
+    void key(ValueOutput out, Bytes key) {
+        ValueJson.bare(out, gathered.set(key.toArray()).address(), gathered.length());
+    }
+
+    /** Deletes all keys, and answers their number. */
+    void flush(CommandCall call) {
+        store.access().ensureServing();
+        boolean hadAll = store.servesAll();
+        long here = hadAll ? store.flush() : 0;
+        Consumer<Long> reply = more ->
+                call.out().beginObject().name("flushed").number(here + more).endObject();
+        // A shard can have begun to leave in between.
+        if (hadAll && store.servesAll()) {
+            reply.accept(0L);
+        } else {
+            call.await(KeysOfGroups.flush(store.access()), reply);
+        }
+    }
+
+    /** Answers with a random key of any group of the cluster. */
+    void randomKey(CommandCall call) {
+        if (store.servesAll()) {
+            randomKey(call.out().beginObject().name("key"));
+            call.out().endObject();
+            return;
+        }
+        call.await(KeysOfGroups.random(store.access(), random.nextLong()), found -> {
+            ValueOutput out = call.out().beginObject().name("key");
+            found.ifPresentOrElse(key -> key(out, key), out::nothing);
+            out.endObject();
+        });
+    }
+
     /** Writes a random key; null if there is none. */
-    void randomKey(ValueOutput out) {
+    private void randomKey(ValueOutput out) {
         int before = out.size();
         store.access()
                 .randomEntry(random.nextLong(), entry -> ValueJson.bare(out, Entry.key(entry), Entry.keyLength(entry)));

@@ -215,6 +215,11 @@ public final class KvStore {
         return commands;
     }
 
+    /** Whether this group of the cluster has all keys. */
+    boolean servesAll() {
+        return access().groups().servesAll();
+    }
+
     long flush() {
         // The log record has a part for each shard.
         ensureRoom(64L * OVERHEAD_BYTES);

@@ -1,5 +1,6 @@
 package io.synap.server.call.presence;
 
+import io.synap.protocol.Slots;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.NameText;
 import io.synap.server.call.CallLimits;
@@ -7,6 +8,7 @@ import io.synap.server.call.Closing;
 import io.synap.server.call.CommandCall;
 import io.synap.server.call.CommandRegistry;
 import io.synap.server.call.ListPage;
+import io.synap.server.node.Access;
 import io.synap.server.presence.PresentMember;
 import io.synap.server.value.NativeText;
 import io.synap.server.value.Parameters;
@@ -14,18 +16,20 @@ import io.synap.server.value.ValueOutput;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The commands on presence. Confined to one event loop. */
+/** The commands on presence, which the group of the cluster keeps that serves the room's shard. Confined to one event loop. */
 public final class PresenceFamily {
 
     private final PresenceFeeds feeds;
+    private final Access access;
     private final CallLimits limits;
     private final NativeText room = new NativeText();
 
     /** Adds the commands to the registry. */
-    public PresenceFamily(PresenceFeeds feeds, CallLimits limits, CommandRegistry registry) {
+    public PresenceFamily(PresenceFeeds feeds, Access access, CallLimits limits, CommandRegistry registry) {
         this.feeds = feeds;
+        this.access = access;
         this.limits = limits;
-        PresenceSource source = new PresenceSource(feeds);
+        PresenceSource source = new PresenceSource(feeds, access);
         registry.add("presence.list", this::list)
                 .add("presence.join", call -> call.live().subscribe(call, source))
                 .add("presence.leave", Closing::leave);
@@ -33,6 +37,7 @@ public final class PresenceFamily {
 
     private void list(CommandCall call) {
         call.key(room, "room");
+        access.ensureServed(1L << Slots.shardOf(room.address(), room.length()));
         Bytes name = Bytes.of(room.toArray());
         Parameters arguments = call.arguments();
         int limit = ListPage.limit(arguments, limits);

@@ -1,11 +1,13 @@
 package io.synap.server.call.presence;
 
+import io.synap.protocol.Slots;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.NameText;
 import io.synap.server.call.CommandCall;
 import io.synap.server.call.LiveSource;
 import io.synap.server.call.LiveSubscription;
 import io.synap.server.call.Outlet;
+import io.synap.server.node.Access;
 import io.synap.server.value.NativeText;
 import io.synap.server.value.ValueOutput;
 
@@ -15,15 +17,18 @@ import io.synap.server.value.ValueOutput;
  */
 final class PresenceSource implements LiveSource {
     private final PresenceFeeds feeds;
+    private final Access access;
     private final NativeText room = new NativeText();
 
-    PresenceSource(PresenceFeeds feeds) {
+    PresenceSource(PresenceFeeds feeds, Access access) {
+        this.access = access;
         this.feeds = feeds;
     }
 
     @Override
     public LiveSubscription open(CommandCall call, Outlet outlet) {
         call.key(room, "room");
+        access.ensureServed(1L << Slots.shardOf(room.address(), room.length()));
         Bytes name = Bytes.of(room.toArray());
         Membership membership = Membership.of(call.payload()).checked(call, room);
         PresenceSubscription presence = PresenceSubscription.open(

@@ -2,6 +2,7 @@ package io.synap.server.call.queue;
 
 import io.synap.engine.family.Outcome;
 import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.server.call.CallLimits;
@@ -9,6 +10,7 @@ import io.synap.server.call.CommandCall;
 import io.synap.server.call.CommandRegistry;
 import io.synap.server.call.ListPage;
 import io.synap.server.command.AllowedNames;
+import io.synap.server.node.Access;
 import io.synap.server.queue.QueueCursor;
 import io.synap.server.queue.QueueReport;
 import io.synap.server.value.Fields;
@@ -19,6 +21,7 @@ import io.synap.server.value.ValueOutput;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The commands that create, describe, list and delete queues. Confined to one event loop. */
 public final class QueueCalls {
@@ -163,7 +166,22 @@ public final class QueueCalls {
     /** Lists names of queues; by default as many as a page can have. */
     private void list(CommandCall call) {
         int limit = ListPage.limit(call.arguments(), limits.listMax(), limits);
-        List<byte[]> names = names(call, limit);
+        Access access = store.commands().access();
+        if (access.groups().servesAll()) {
+            List<byte[]> names = names(call, limit);
+            writeNames(call, names, QueueCursor.next(names, limit));
+        } else {
+            QueueFamily.QUEUES.names(
+                    call,
+                    access,
+                    after(call),
+                    limit,
+                    (names, cursor) ->
+                            writeNames(call, names.stream().map(Bytes::toArray).toList(), cursor));
+        }
+    }
+
+    private void writeNames(CommandCall call, List<byte[]> names, @Nullable String cursor) {
         ValueOutput out = call.out().beginObject().name("queues").beginArray();
         AllowedNames allowed = call.allowed();
         for (byte[] name : names) {
@@ -178,15 +196,25 @@ public final class QueueCalls {
                 out.endObject();
             }
         }
-        out.endArray().name("cursor").any(QueueCursor.next(names, limit)).endObject();
+        out.endArray().name("cursor").any(cursor).endObject();
     }
 
     /** Lists queues with their statistics. */
     public void page(CommandCall call) {
         int limit = ListPage.limit(call.arguments(), limits);
+        Access access = store.commands().access();
+        if (!access.groups().servesAll()) {
+            QueueFamily.QUEUES.page(call, access, after(call), limit);
+            return;
+        }
         List<byte[]> names = names(call, limit);
         ListPage.begin(call);
         call.defer(new QueueList(store, call.allowed(), names, limit));
+    }
+
+    private static @Nullable Bytes after(CommandCall call) {
+        byte[] name = QueueCursor.read(call.arguments().textOrNull("cursor"));
+        return name == null ? null : Bytes.of(name);
     }
 
     private List<byte[]> names(CommandCall call, int limit) {

@@ -3,6 +3,7 @@ package io.synap.server.call.queue;
 import io.synap.server.call.CallLimits;
 import io.synap.server.call.CommandRegistry;
 import io.synap.server.call.LivePath;
+import io.synap.server.call.NameList;
 import io.synap.server.completion.RedriveObserver;
 import io.synap.server.node.Access;
 import io.synap.server.queue.QueueCommands;
@@ -12,6 +13,9 @@ import java.util.List;
 
 /** The commands on queues. Confined to one event loop. */
 public final class QueueFamily {
+    /** For a cluster with several groups. */
+    public static final NameList QUEUES = QueueList.ofGroups();
+
     /** Maximum length of a byte in JSON. */
     private static final int CHARS_PER_BYTE = 6;
 

@@ -1,8 +1,12 @@
 package io.synap.server.call.queue;
 
+import io.synap.engine.queue.Queue;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.operation.Bytes;
 import io.synap.server.call.ListPage;
+import io.synap.server.call.NameList;
 import io.synap.server.call.Slice;
 import io.synap.server.command.AllowedNames;
 import io.synap.server.queue.QueueCursor;
@@ -38,7 +42,7 @@ final class QueueList implements Slice {
                 continue;
             }
             try {
-                describe(out, store.report());
+                describe(out, store.queue, store.report(), store.now());
             } catch (SynapException refused) {
                 // A queue that was deleted in the meantime is left out.
                 if (refused.code() != ErrorCode.QUEUE_NOT_FOUND) {
@@ -53,10 +57,24 @@ final class QueueList implements Slice {
         return true;
     }
 
-    private void describe(ValueOutput out, QueueReport report) {
-        Map<String, Object> statistics = report.figures(store.now());
+    static NameList ofGroups() {
+        return new NameList(
+                "list queues",
+                (shard, after, most) -> NameList.first(shard.queues().after(after), Queue::name, most),
+                (access, name, out) -> {
+                    Queue queue = access.openShard().queues().find(name.address(), name.length());
+                    if (queue == null) {
+                        return null;
+                    }
+                    describe(out, name, QueueReport.of(queue), access.now());
+                    return Bytes.EMPTY;
+                });
+    }
+
+    private static void describe(ValueOutput out, NativeRange queue, QueueReport report, long now) {
+        Map<String, Object> statistics = report.figures(now);
         out.beginObject();
-        QueueCalls.writeName(out, "name", store.queue);
+        QueueCalls.writeName(out, "name", queue);
         for (String name : STATISTICS) {
             out.name(name).any(statistics.get(name));
         }

@@ -1,5 +1,6 @@
 package io.synap.server.call.stream;
 
+import io.synap.engine.Shard;
 import io.synap.engine.stream.Room;
 import io.synap.engine.stream.StreamSpace;
 import io.synap.protocol.Slots;
@@ -24,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Finds events by their correlation_id, in one room or in all that the client may read. Confined to one event loop.
  *
  * <p>The events of a page are in order of time. Consecutive pages go through the shards, and within a shard through the events
- * in the order in which they were appended.
+ * in the order in which they were appended. A page ends before a shard that another group of the cluster serves; that group answers
+ * the next one.
  */
 final class CauseSearch {
     static final int SLICE_EVENTS = 16;
@@ -81,6 +83,11 @@ final class CauseSearch {
         private int steps;
         private long bytes;
 
+        /** Whether the present shard is not served here. */
+        private boolean away;
+
+        private final int startShard;
+
         Page(
                 AllowedNames allowed,
                 String correlation,
@@ -98,6 +105,7 @@ final class CauseSearch {
             if (cursor != null && !cursor.isEmpty()) {
                 startAt(cursor, firstShard);
             }
+            startShard = shard;
         }
 
         private void startAt(String cursor, int firstShard) {
@@ -118,7 +126,9 @@ final class CauseSearch {
             for (int step = 0; step < TURN_STEPS; step++) {
                 step();
                 steps++;
-                if (isFull() || shard > lastShard) {
+                if (away && shard == startShard) {
+                    store.access().ensureServed(1L << shard);
+                } else if (away || isFull() || shard > lastShard) {
                     end(out);
                     return true;
                 }
@@ -154,9 +164,11 @@ final class CauseSearch {
             id.set(correlation);
             int most = Math.min(SLICE_EVENTS, limit - found.size());
             try {
-                StreamSpace space = store.access().openAt(shard).streams();
+                Shard open = store.access().openAt(shard);
+                StreamSpace space = open.streams();
                 store.batch().begin(space, most, SLICE_BYTES);
-                return space.correlated(id.address(), id.length(), place, most, this::take);
+                away = !open.isServed();
+                return away ? place : space.correlated(id.address(), id.length(), place, most, this::take);
             } finally {
                 store.access().close();
             }

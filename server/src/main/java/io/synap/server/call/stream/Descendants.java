@@ -1,5 +1,6 @@
 package io.synap.server.call.stream;
 
+import io.synap.engine.Shard;
 import io.synap.engine.stream.Room;
 import io.synap.engine.stream.StreamSpace;
 import io.synap.protocol.Slots;
@@ -142,7 +143,14 @@ final class Descendants implements Slice {
     private long search(Cause cause) {
         text.set(cause.id);
         try {
-            StreamSpace space = store.access().openAt(cause.shard).streams();
+            Shard shard = store.access().openAt(cause.shard);
+            if (!shard.isServed()) {
+                throw new SynapException(
+                        ErrorCode.NOT_SUPPORTED,
+                        "the effects of an event cannot be searched while the shards are in several groups of the"
+                                + " cluster; search by correlation_id");
+            }
+            StreamSpace space = shard.streams();
             store.batch().begin(space, 1, 0);
             return space.caused(text.address(), text.length(), cause.place, 1, this::take);
         } finally {

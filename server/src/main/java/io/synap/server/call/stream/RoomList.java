@@ -1,5 +1,6 @@
 package io.synap.server.call.stream;
 
+import io.synap.engine.Shard;
 import io.synap.engine.stream.Room;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists rooms in slices: shard by shard, and within a shard by name. A room that exists during the whole listing is contained
- * exactly once. Confined to one event loop.
+ * exactly once. A page ends before a shard that another group of the cluster serves; that group answers the next one. Confined to one event loop.
  */
 final class RoomList implements Slice {
     interface Item {
@@ -28,6 +29,9 @@ final class RoomList implements Slice {
     interface Ending {
         void write(ValueOutput out, int count, @Nullable String cursor);
     }
+
+    /** The limit of a list without pages. */
+    static final int ALL = Integer.MAX_VALUE;
 
     private static final int SLICE_ROOMS = 64;
     private static final int TURN_ROOMS = 1024;
@@ -45,6 +49,7 @@ final class RoomList implements Slice {
     private int shard;
     private byte @Nullable [] after;
     private int count;
+    private final int first;
 
     /**
      * @param cursor the end of the previous page; null for the first page
@@ -67,6 +72,7 @@ final class RoomList implements Slice {
         if (cursor != null && !cursor.isEmpty()) {
             startAt(cursor);
         }
+        first = shard;
     }
 
     private void startAt(String cursor) {
@@ -86,11 +92,15 @@ final class RoomList implements Slice {
     public boolean write(ValueOutput out) {
         int before = count;
         for (int step = 0; step < TURN_STEPS && count - before < TURN_ROOMS; step++) {
-            slice();
+            boolean served = slice();
+            if (!served && (shard == first || limit == ALL)) {
+                access.ensureServed(1L << shard);
+                continue;
+            }
             found.forEach(room -> item.write(out, room));
             count += found.size();
             found.clear();
-            if (count == limit || shard == Slots.SHARDS) {
+            if (!served || count == limit || shard == Slots.SHARDS) {
                 ending.write(out, count, shard == Slots.SHARDS ? null : cursor());
                 return true;
             }
@@ -103,13 +113,17 @@ final class RoomList implements Slice {
         return shard + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(name);
     }
 
-    /** Copies some rooms of the current shard; moves on to the next shard after the last room. */
-    private void slice() {
+    /** Copies some rooms of the current shard; moves on to the next shard after the last room. False if it is not served here. */
+    private boolean slice() {
         int visited = 0;
         try {
-            for (Room room : access.openAt(shard).streams().after(after)) {
+            Shard open = access.openAt(shard);
+            if (!open.isServed()) {
+                return false;
+            }
+            for (Room room : open.streams().after(after)) {
                 if (visited == SLICE_ROOMS || count + found.size() == limit) {
-                    return;
+                    return true;
                 }
                 visited++;
                 after = room.name();
@@ -122,6 +136,7 @@ final class RoomList implements Slice {
         }
         shard++;
         after = null;
+        return true;
     }
 
     private boolean startsWith(byte[] name) {

@@ -95,13 +95,21 @@ final class StreamCalls {
     }
 
     private void list(CommandCall call) {
+        if (!store.access().groups().servesAll()) {
+            StreamFamily.ROOMS.all(call, store.access(), names -> {
+                ValueOutput out = call.out().beginObject().name("rooms").beginArray();
+                names.forEach(name -> out.text(RoomLabel.text(name.toArray())));
+                out.endArray().name("count").number(names.size()).endObject();
+            });
+            return;
+        }
         call.out().beginObject().name("rooms").beginArray();
         call.defer(new RoomList(
                 store.access(),
                 call.allowed(),
                 "",
                 null,
-                Integer.MAX_VALUE,
+                RoomList.ALL,
                 (out, room) -> out.text(room.label().name()),
                 (out, count, cursor) ->
                         out.endArray().name("count").number(count).endObject()));

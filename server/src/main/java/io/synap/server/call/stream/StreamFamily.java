@@ -1,11 +1,13 @@
 package io.synap.server.call.stream;
 
 import io.synap.engine.Engine;
+import io.synap.engine.stream.Room;
 import io.synap.server.call.CallLimits;
 import io.synap.server.call.Closing;
 import io.synap.server.call.CommandCall;
 import io.synap.server.call.CommandRegistry;
 import io.synap.server.call.LivePath;
+import io.synap.server.call.NameList;
 import io.synap.server.call.presence.PresenceFeeds;
 import io.synap.server.completion.RedriveObserver;
 import io.synap.server.stream.GroupCommands;
@@ -17,6 +19,12 @@ import java.util.function.LongConsumer;
 
 /** The commands on rooms, their events and their groups. Confined to one event loop. */
 public final class StreamFamily {
+    /** For a cluster with several groups. */
+    public static final NameList ROOMS = new NameList(
+            "list rooms",
+            (shard, after, most) -> NameList.first(shard.streams().after(after), Room::name, most),
+            NameList.Description.NONE);
+
     private final RoomCalls rooms;
     private final EventCalls events;
     private final RoomSource source;

@@ -12,6 +12,7 @@ import io.synap.protocol.operation.TopicOperation.Strategy;
 import io.synap.server.call.CommandCall;
 import io.synap.server.call.CommandRegistry;
 import io.synap.server.call.ListPage;
+import io.synap.server.node.Access;
 import io.synap.server.topic.ExclusiveGroups;
 import io.synap.server.topic.PartitionState;
 import io.synap.server.value.Fields;
@@ -19,7 +20,9 @@ import io.synap.server.value.ValueOutput;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** The commands {@code group.*} on exclusive consumer groups. Confined to one event loop. */
 final class GroupCalls {
@@ -126,17 +129,27 @@ final class GroupCalls {
     }
 
     private void list(CommandCall call) {
-        List<Bytes> names = groups.names(TopicStore.cursor(call.arguments()), store.listMax());
-        ValueOutput out = call.out().beginObject().name("groups").beginArray();
-        List<Bytes> shown = allowed(call, names);
-        shown.forEach(name -> out.text(TopicStore.shown(name)));
-        out.endArray().name("count").number(shown.size());
-        out.name("cursor").any(TopicStore.cursorAfter(names, store.listMax())).endObject();
+        Bytes after = TopicStore.cursor(call.arguments());
+        Access access = store.commands().access();
+        BiConsumer<List<Bytes>, @Nullable String> reply =
+                (names, cursor) -> TopicLists.names(call, "groups", names, cursor);
+        if (access.groups().servesAll()) {
+            List<Bytes> names = groups.names(after, store.listMax());
+            reply.accept(allowed(call, names), TopicStore.cursorAfter(names, store.listMax()));
+        } else {
+            TopicLists.GROUPS.names(call, access, after, store.listMax(), reply);
+        }
     }
 
     void page(CommandCall call) {
         int limit = store.limit(call.arguments());
-        List<Bytes> names = groups.names(TopicStore.cursor(call.arguments()), limit);
+        Bytes after = TopicStore.cursor(call.arguments());
+        Access access = store.commands().access();
+        if (!access.groups().servesAll()) {
+            TopicLists.GROUPS.page(call, access, after, limit);
+            return;
+        }
+        List<Bytes> names = groups.names(after, limit);
         ValueOutput out = ListPage.begin(call);
         for (Bytes name : allowed(call, names)) {
             GroupState group = groups.find(name);

@@ -12,6 +12,7 @@ import io.synap.server.topic.TopicCommands;
 import io.synap.server.value.Fields;
 import io.synap.server.value.ValueOutput;
 import java.util.List;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The commands {@code topic.*}. Confined to one event loop. */
@@ -70,25 +71,30 @@ final class TopicCalls {
     }
 
     private void list(CommandCall call) {
-        List<Bytes> names = commands.topicNames(TopicStore.cursor(call.arguments()), store.listMax());
-        ValueOutput out = call.out().beginObject().name("topics").beginArray();
-        List<Bytes> shown = store.allowed(call, names);
-        shown.forEach(name -> out.text(TopicStore.shown(name)));
-        out.endArray().name("count").number(shown.size());
-        out.name("cursor").any(TopicStore.cursorAfter(names, store.listMax())).endObject();
+        Bytes after = TopicStore.cursor(call.arguments());
+        BiConsumer<List<Bytes>, @Nullable String> reply =
+                (names, cursor) -> TopicLists.names(call, "topics", names, cursor);
+        if (commands.access().groups().servesAll()) {
+            List<Bytes> names = commands.topicNames(after, store.listMax());
+            reply.accept(store.allowed(call, names), TopicStore.cursorAfter(names, store.listMax()));
+        } else {
+            TopicLists.TOPICS.names(call, commands.access(), after, store.listMax(), reply);
+        }
     }
 
     void page(CommandCall call) {
         int limit = store.limit(call.arguments());
-        List<Bytes> names = commands.topicNames(TopicStore.cursor(call.arguments()), limit);
+        Bytes after = TopicStore.cursor(call.arguments());
+        if (!commands.access().groups().servesAll()) {
+            TopicLists.TOPICS.page(call, commands.access(), after, limit);
+            return;
+        }
+        List<Bytes> names = commands.topicNames(after, limit);
         ValueOutput out = ListPage.begin(call);
         for (Bytes name : store.allowed(call, names)) {
             TopicState topic = commands.findTopicByName(name);
             if (topic != null) {
-                out.beginObject().name("topic").text(TopicStore.shown(name));
-                out.name("num_partitions").number(topic.partitions());
-                out.name("created_at").number(commands.access().toWall(topic.createdMillis()));
-                out.endObject();
+                TopicLists.line(out, topic, commands.access());
             }
         }
         TopicStore.endPage(out, names, limit);

@@ -1,0 +1,294 @@
+package io.synap.server.account;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.account.AccountStore.Stored;
+import io.synap.server.node.Groups;
+import io.synap.server.node.Node;
+import io.synap.server.node.Records;
+import io.synap.server.shards.GroupClient.Body;
+import io.synap.server.shards.GroupQuestions;
+import io.synap.server.shards.JoinTerms;
+import io.synap.server.shards.RefusedException;
+import io.synap.server.shards.Wire;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the accounts the same in all groups of a cluster. Thread-safe.
+ *
+ * <p>The first group decides. The leader of each other group asks it for differences, regularly and before each change. It checks a
+ * change against its copy, and the first group stores it only if it still has the same accounts.
+ */
+public final class AccountCopy implements JoinTerms {
+    private static final String COMPARE = "compare accounts";
+    private static final String READ = "read accounts";
+    private static final String WRITE = "write account";
+
+    private static final Logger LOG = LoggerFactory.getLogger(AccountCopy.class);
+    private static final long INTERVAL_MILLIS = 250;
+    private static final long ASK_MILLIS_MAX = 4_000;
+    private static final long STORE_SECONDS_MAX = 10;
+    private static final int ANSWER_CHARS_MAX = 1 << 20;
+
+    private final Accounts accounts;
+    private final boolean enabled;
+    private final GroupQuestions questions;
+    private final Node node;
+
+    private AccountCopy(Accounts accounts, boolean enabled, GroupQuestions questions) {
+        this.accounts = accounts;
+        this.enabled = enabled;
+        this.questions = questions;
+        this.node = questions.node();
+    }
+
+    /** @param enabled whether this server asks its clients for credentials */
+    public static AccountCopy start(Accounts accounts, boolean enabled, GroupQuestions questions) {
+        AccountCopy copy = new AccountCopy(accounts, enabled, questions);
+        questions.on(COMPARE, copy::answerCompare);
+        questions.on(READ, copy::answerRead);
+        questions.on(WRITE, copy::answerWrite);
+        accounts.changes().copies(copy);
+        var _ = questions.run(copy::follow);
+        return copy;
+    }
+
+    // The first group
+
+    /** Whether clients need credentials. */
+    private boolean isClosed() {
+        return enabled && !accounts.guest().isValid();
+    }
+
+    @Override
+    public void offer(DataOutputStream out) throws IOException {
+        out.writeBoolean(enabled);
+        out.writeUTF(accounts.issuers().ofAdminKey());
+        out.writeBoolean(isClosed());
+    }
+
+    private Body answerCompare(DataInputStream in) throws IOException, InterruptedException {
+        long digest = accounts.directory().digest();
+        boolean closed = isClosed();
+        String secret = accounts.tokens().secret();
+        boolean hasSecret = in.readUTF().equals(Hashes.stamp(secret));
+        if (in.readBoolean() != closed) {
+            // A former leader must not open the others.
+            questions.confirm();
+        }
+        return out -> {
+            out.writeLong(digest);
+            out.writeBoolean(closed);
+            Wire.write(out, hasSecret ? "" : secret);
+        };
+    }
+
+    /** Answers the records that the other group lacks, whether these are all, and the hashes of those that it has too many. */
+    private Body answerRead(DataInputStream in) throws IOException, InterruptedException {
+        Set<Long> surplus = readHashes(in);
+        Map<String, String> missing = new HashMap<>();
+        long chars = 0;
+        for (Map.Entry<String, Stored> each : accounts.store().all().entrySet()) {
+            String json = each.getValue().json();
+            if (Directory.isAccount(each.getKey())
+                    && !surplus.remove(Directory.hash(each.getKey(), json))
+                    && chars < ANSWER_CHARS_MAX) {
+                missing.put(each.getKey(), json);
+                chars += each.getKey().length() + json.length();
+            }
+        }
+        boolean complete = chars < ANSWER_CHARS_MAX;
+        questions.confirm();
+        return out -> {
+            Wire.write(out, missing);
+            out.writeBoolean(complete);
+            writeHashes(out, surplus);
+        };
+    }
+
+    private Body answerWrite(DataInputStream in) throws IOException, InterruptedException {
+        long digest = in.readLong();
+        String record = in.readUTF();
+        String json = Wire.text(in);
+        await(accounts.changes().decide(digest, record, json.isEmpty() ? null : json));
+        return Body.NONE;
+    }
+
+    // The other groups
+
+    @Override
+    public void accept(DataInputStream in, boolean joins) throws IOException, InterruptedException {
+        boolean required = in.readBoolean();
+        boolean hasSameKey = in.readUTF().equals(accounts.issuers().ofAdminKey());
+        if (required && !enabled) {
+            throw new RefusedException(
+                    "these servers let everybody in, and the cluster does not; start them with auth.enabled: true");
+        }
+        if (required && !hasSameKey) {
+            throw new RefusedException("these servers need the same key of the administrator as the cluster, or"
+                    + " none if it has none; see auth.admin_key_file");
+        }
+        if (joins) {
+            keepClosed(in.readBoolean());
+        }
+    }
+
+    /** Whether another group decides. */
+    boolean follows() {
+        return node.groups().self() != Groups.FIRST;
+    }
+
+    private void follow() throws InterruptedException {
+        boolean current = true;
+        while (true) {
+            Thread.sleep(INTERVAL_MILLIS);
+            if (follows() && node.role() == io.synap.server.node.Role.PRIMARY) {
+                try {
+                    await(accounts.changes().refresh());
+                    current = true;
+                } catch (IOException | RuntimeException failed) {
+                    if (current) {
+                        LOG.warn("changes of accounts do not reach this group: {}", failed.getMessage());
+                    }
+                    current = false;
+                }
+            }
+        }
+    }
+
+    /** Takes over what the first group has. No change runs meanwhile. */
+    CompletionStage<Void> refresh() {
+        return aside(() -> {
+            DataInputStream answer = askFirst(COMPARE, out -> {
+                out.writeUTF(Hashes.stamp(accounts.tokens().secret()));
+                out.writeBoolean(accounts.directory().isClosed());
+            });
+            long digest = answer.readLong();
+            boolean closed = answer.readBoolean();
+            String secret = Wire.text(answer);
+            if (!secret.isEmpty()) {
+                accounts.tokens().use(secret);
+            }
+            keepClosed(closed || accounts.directory().isClosed());
+            boolean complete = digest == accounts.directory().digest();
+            while (!complete) {
+                complete = copy();
+            }
+            keepClosed(closed);
+        });
+    }
+
+    /** Returns false if there is more. */
+    private boolean copy() throws IOException, InterruptedException {
+        Map<String, Long> known = accounts.directory().hashes();
+        DataInputStream answer = askFirst(READ, out -> writeHashes(out, known.values()));
+        Map<String, String> missing = Wire.texts(answer);
+        boolean complete = answer.readBoolean();
+        Set<Long> surplus = readHashes(answer);
+        // Without accounts this group could be open for a moment, so removals come last.
+        for (Map.Entry<String, String> each : missing.entrySet()) {
+            store(each.getKey(), each.getValue());
+        }
+        for (Map.Entry<String, Long> each : known.entrySet()) {
+            if (complete && surplus.contains(each.getValue()) && !missing.containsKey(each.getKey())) {
+                store(each.getKey(), null);
+            }
+        }
+        return complete;
+    }
+
+    /**
+     * Lets the first group write or remove a record, and does the same here. Fails with VERSION_MISMATCH if that group has other
+     * accounts by now.
+     */
+    CompletionStage<Void> write(String record, @Nullable String json) {
+        return aside(() -> {
+            try {
+                var _ = questions.ask(Groups.FIRST, WRITE, out -> {
+                    out.writeLong(accounts.directory().digest());
+                    out.writeUTF(record);
+                    Wire.write(out, json == null ? "" : json);
+                });
+            } catch (IOException unknown) {
+                throw new SynapException(
+                        ErrorCode.LEADER_LOST,
+                        "group 1 has not answered, and may have made the change: " + unknown.getMessage());
+            }
+            store(record, json);
+        });
+    }
+
+    private void keepClosed(boolean closed) throws IOException, InterruptedException {
+        if (closed != accounts.directory().isClosed()) {
+            store(Directory.CLOSED, closed ? "{}" : null);
+        }
+    }
+
+    private void store(String record, @Nullable String json) throws IOException, InterruptedException {
+        await(accounts.store().write(record, Records.ANY_VERSION, json));
+    }
+
+    private DataInputStream askFirst(String kind, Body body) throws InterruptedException {
+        return questions.insist(() -> Groups.FIRST, ASK_MILLIS_MAX, kind, body);
+    }
+
+    private interface Steps {
+        void run() throws IOException, InterruptedException;
+    }
+
+    private CompletionStage<Void> aside(Steps steps) {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        boolean runs = questions.run(() -> {
+            try {
+                steps.run();
+                done.complete(null);
+            } catch (IOException | RuntimeException failed) {
+                done.completeExceptionally(failed);
+            } catch (InterruptedException stopping) {
+                done.completeExceptionally(new SynapException(ErrorCode.SHUTTING_DOWN));
+            }
+        });
+        return runs ? done : CompletableFuture.failedStage(new SynapException(ErrorCode.SHUTTING_DOWN));
+    }
+
+    private static void await(CompletionStage<?> change) throws IOException, InterruptedException {
+        try {
+            var _ = change.toCompletableFuture().get(STORE_SECONDS_MAX, TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException failed) {
+            if (failed.getCause() instanceof SynapException known) {
+                throw known;
+            }
+            throw new IOException("the accounts cannot be changed now", failed);
+        }
+    }
+
+    private static void writeHashes(DataOutputStream out, Collection<Long> hashes) throws IOException {
+        out.writeInt(hashes.size());
+        for (long each : hashes) {
+            out.writeLong(each);
+        }
+    }
+
+    private static Set<Long> readHashes(DataInputStream in) throws IOException {
+        Set<Long> hashes = new HashSet<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            hashes.add(in.readLong());
+        }
+        return hashes;
+    }
+}

@@ -1,0 +1,218 @@
+package io.synap.server.call.kv;
+
+import io.synap.engine.kv.Entry;
+import io.synap.protocol.Slots;
+import io.synap.protocol.memory.Memory;
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.call.GatheredNames;
+import io.synap.server.command.AllowedNames;
+import io.synap.server.kv.KvCommands;
+import io.synap.server.node.Access;
+import io.synap.server.node.Gathering;
+import io.synap.server.shards.GroupQuestions;
+import io.synap.server.shards.Wire;
+import io.synap.server.value.NativeText;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletionStage;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** The commands on all keys, while the shards are in several groups of a cluster. Stateless. */
+public final class KeysOfGroups {
+    private static final String COUNT = "count keys";
+    private static final String FLUSH = "flush keys";
+    private static final String SCAN = "scan keys";
+    private static final String RANDOM = "random key";
+
+    private static final byte[] NOTHING = {};
+    private static final int FLUSH_BYTES = Slots.SHARDS * 512;
+    private static final int STEP_KEYS = 64;
+
+    // Where a group ends one answer to a scan.
+    private static final int ANSWER_BYTES = 1 << 20;
+    private static final int ANSWER_VISITS = 500_000;
+
+    /** @param cursor null after the last key */
+    record Page(List<Bytes> keys, @Nullable String cursor) {}
+
+    /** Keys of one shard that belong to the same page, and the cursor before them. */
+    private record Step(int shard, String cursor, List<Bytes> keys) {}
+
+    private KeysOfGroups() {}
+
+    /** Lets this group answer the others. */
+    public static void serve(GroupQuestions questions) {
+        questions.onShards(COUNT, (access, shards, question, out) -> out.writeLong(count(access, shards)));
+        questions.onShards(FLUSH, (access, shards, question, out) -> {
+            access.awaitLogSpace(FLUSH_BYTES);
+            out.writeLong(new KvCommands(access).flushAll());
+        });
+        questions.onShards(RANDOM, (access, shards, question, out) -> {
+            byte[][] key = {NOTHING};
+            long[] count = {0};
+            access.randomEntry(question.readLong(), entry -> {
+                key[0] = keyOf(entry);
+                count[0] = 1;
+            });
+            out.writeLong(count[0] * Math.max(1, count(access, shards)));
+            Wire.write(out, key[0]);
+        });
+        questions.onShards(SCAN, KeysOfGroups::answerScan);
+    }
+
+    private static byte[] keyOf(long entry) {
+        return Memory.toArray(Entry.key(entry), Entry.keyLength(entry));
+    }
+
+    private static long count(Access access, long shards) {
+        long sum = 0;
+        for (long rest = shards; rest != 0; rest &= rest - 1) {
+            sum += access.openAt(Long.numberOfTrailingZeros(rest)).keyCount();
+            access.close();
+        }
+        return sum;
+    }
+
+    static CompletionStage<Long> count(Access access) {
+        return sum(access, COUNT);
+    }
+
+    /** Deletes all keys, group by group, and returns their number. */
+    static CompletionStage<Long> flush(Access access) {
+        return sum(access, FLUSH);
+    }
+
+    private static CompletionStage<Long> sum(Access access, String kind) {
+        return access.groups().gathering().start(shards -> {
+            long sum = 0;
+            for (DataInputStream answer : shards.ask(kind, -1L, NOTHING)) {
+                sum += answer.readLong();
+            }
+            return sum;
+        });
+    }
+
+    /** Selects a group by its number of keys, and one of these. */
+    static CompletionStage<Optional<Bytes>> random(Access access, long seed) {
+        return access.groups().gathering().start(shards -> {
+            RandomGenerator random = new SplittableRandom(seed);
+            Optional<Bytes> key = Optional.empty();
+            long sum = 0;
+            for (DataInputStream answer : shards.ask(RANDOM, -1L, Wire.bytes(out -> out.writeLong(seed)))) {
+                long count = answer.readLong();
+                sum += count;
+                if (count > 0 && random.nextLong(sum) < count) {
+                    key = Optional.of(Bytes.of(Wire.bytes(answer)));
+                }
+            }
+            return key;
+        });
+    }
+
+    /** As a {@link KeyScan} that only its limit ends early. */
+    static CompletionStage<Page> scan(
+            Access access, AllowedNames allowed, KeyFilter filter, @Nullable String cursor, int limit) {
+        int first = KeyCursor.shardOf(KeyCursor.parse(access, cursor));
+        Step start = new Step(first, cursor == null ? "" : cursor, List.of());
+        return access.groups().gathering().start(shards -> {
+            GatheredNames found = new GatheredNames();
+            NativeText text = new NativeText();
+            for (Step from = start; from.shard() < Slots.SHARDS; ) {
+                List<Step> steps =
+                        steps(shards, filter, from, limit - found.list().size());
+                for (Step step : steps) {
+                    List<Bytes> keys = step.keys().stream()
+                            .filter(key -> allowed.contains(text.set(key.toArray())))
+                            .toList();
+                    int count = found.list().size();
+                    if (step.shard() < Slots.SHARDS && count > 0 && count + Math.max(1, keys.size()) > limit) {
+                        return new Page(found.list(), step.cursor());
+                    }
+                    keys.forEach(found::add);
+                }
+                from = steps.getLast();
+            }
+            return new Page(found.list(), null);
+        });
+    }
+
+    /** The next steps of all groups, without gaps. The last one has no keys, and says where the scan continues. */
+    private static List<Step> steps(Gathering.Shards shards, KeyFilter filter, Step from, int limit)
+            throws IOException, InterruptedException {
+        byte[] question = Wire.bytes(out -> {
+            filter.writeTo(out);
+            Wire.write(out, from.cursor());
+            out.writeInt(limit);
+        });
+        List<Step> steps = new ArrayList<>();
+        Step end = new Step(Slots.SHARDS, "", List.of());
+        for (DataInputStream in : shards.ask(SCAN, -1L << from.shard(), question)) {
+            Step step = read(in);
+            for (; !step.keys().isEmpty(); step = read(in)) {
+                steps.add(step);
+            }
+            end = step.shard() < end.shard() ? step : end;
+        }
+        int last = end.shard();
+        steps.removeIf(each -> each.shard() > last);
+        steps.sort(Comparator.comparingInt(Step::shard));
+        steps.add(end);
+        return steps;
+    }
+
+    /** Answers steps with keys, and then one without. */
+    private static void answerScan(Access access, long shards, DataInputStream question, DataOutputStream out)
+            throws IOException {
+        KeyFilter filter = KeyFilter.read(question);
+        long position = KeyCursor.parse(access, Wire.text(question));
+        int left = question.readInt();
+        int[] visited = {0};
+        for (long rest = shards; rest != 0; rest &= rest - 1) {
+            int shard = Long.numberOfTrailingZeros(rest);
+            position = KeyCursor.shardOf(position) == shard ? position : shard;
+            while (KeyCursor.shardOf(position) == shard) {
+                String cursor = KeyCursor.print(access, position);
+                if (left <= 0 || out.size() >= ANSWER_BYTES || visited[0] >= ANSWER_VISITS) {
+                    write(out, new Step(shard, cursor, List.of()));
+                    return;
+                }
+                List<Bytes> keys = new ArrayList<>();
+                position = access.scan(position, Math.min(STEP_KEYS, left), entry -> {
+                    visited[0]++;
+                    if (filter.matches(Entry.key(entry), Entry.keyLength(entry))) {
+                        keys.add(Bytes.of(keyOf(entry)));
+                    }
+                });
+                if (!keys.isEmpty()) {
+                    write(out, new Step(shard, cursor, keys));
+                    left -= keys.size();
+                }
+            }
+        }
+        write(out, new Step(Slots.SHARDS, "", List.of()));
+    }
+
+    private static void write(DataOutputStream out, Step step) throws IOException {
+        out.writeByte(step.shard());
+        out.writeUTF(step.cursor());
+        out.writeInt(step.keys().size());
+        for (Bytes key : step.keys()) {
+            Wire.write(out, key.toArray());
+        }
+    }
+
+    private static Step read(DataInputStream in) throws IOException {
+        Step step = new Step(in.readByte(), in.readUTF(), new ArrayList<>());
+        for (int left = in.readInt(); left > 0; left--) {
+            step.keys().add(Bytes.of(Wire.bytes(in)));
+        }
+        return step;
+    }
+}

@@ -1,0 +1,125 @@
+package io.synap.server.pubsub;
+
+import io.synap.server.shards.GroupQuestions;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The messages that wait for one other group of the cluster, and the thread that sends them in order. Thread-safe. */
+final class GroupOutbox {
+    /** Above it, messages are dropped. */
+    static final long BYTES_MAX = 32L << 20;
+
+    private static final Logger LOG = LoggerFactory.getLogger(GroupOutbox.class);
+    private static final int BATCH_BYTES = 512 << 10;
+    private static final int BATCH_MESSAGES_MAX = 4_096;
+
+    /** Longer than an election takes. Older messages are dropped. */
+    private static final long WAIT_MILLIS_MAX = 5_000;
+
+    private static final long IDLE_MILLIS = 1_000;
+
+    private final PubSub hub;
+    private final GroupQuestions questions;
+    private final int group;
+    private final BlockingQueue<Forwarded> waiting = new LinkedBlockingQueue<>();
+    private final AtomicLong bytes = new AtomicLong();
+
+    /** With the number of a batch, it lets the receiver ignore one that is repeated or late. */
+    private final long sender = new SecureRandom().nextLong();
+
+    // Confined to the thread.
+    private long batches;
+    private boolean answered = true;
+
+    GroupOutbox(PubSub hub, GroupQuestions questions, int group) {
+        this.hub = hub;
+        this.questions = questions;
+        this.group = group;
+    }
+
+    void offer(Forwarded message) {
+        int size = message.message().size();
+        long before = bytes.getAndAdd(size);
+        if (before == 0 || before + size <= BYTES_MAX) {
+            waiting.add(message);
+        } else {
+            bytes.addAndGet(-size);
+            hub.dropped(DropReason.OTHER_GROUP, 1);
+        }
+    }
+
+    /** Sends until the group is removed from the cluster. */
+    void run() throws InterruptedException {
+        while (questions.node().groups().others().contains(group)) {
+            List<Forwarded> batch = take();
+            try {
+                if (!batch.isEmpty()) {
+                    send(batch, ++batches);
+                    answered = true;
+                }
+            } catch (IOException | RuntimeException failed) {
+                hub.dropped(DropReason.OTHER_GROUP, batch.size());
+                if (answered) {
+                    LOG.warn("published messages do not reach group {}: {}", group, failed.getMessage());
+                }
+                answered = false;
+            }
+        }
+    }
+
+    private List<Forwarded> take() throws InterruptedException {
+        List<Forwarded> batch = new ArrayList<>();
+        long taken = 0;
+        Forwarded next = waiting.poll(IDLE_MILLIS, TimeUnit.MILLISECONDS);
+        long oldestNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(WAIT_MILLIS_MAX);
+        while (next != null) {
+            int size = next.message().size();
+            bytes.addAndGet(-size);
+            if (next.sinceNanos() - oldestNanos < 0) {
+                hub.dropped(DropReason.OTHER_GROUP, 1);
+            } else {
+                batch.add(next);
+                taken += size;
+            }
+            next = taken < BATCH_BYTES && batch.size() < BATCH_MESSAGES_MAX ? waiting.poll() : null;
+        }
+        return batch;
+    }
+
+    private void send(List<Forwarded> batch, long number) throws IOException, InterruptedException {
+        Map<String, BitSet> wanted = ask(batch, number, null);
+        if (!wanted.isEmpty()) {
+            wanted.forEach((queueGroup, places) -> {
+                for (int place = places.nextSetBit(0); place >= 0; place = places.nextSetBit(place + 1)) {
+                    places.set(place, batch.get(place).claim(queueGroup));
+                }
+            });
+            var _ = ask(batch, number, wanted);
+        }
+    }
+
+    private Map<String, BitSet> ask(List<Forwarded> batch, long number, @Nullable Map<String, BitSet> granted)
+            throws IOException, InterruptedException {
+        return GroupBridge.readPlaces(questions.insist(() -> group, WAIT_MILLIS_MAX, GroupBridge.MESSAGES, out -> {
+            out.writeLong(sender);
+            out.writeLong(number);
+            out.writeBoolean(granted != null);
+            GroupBridge.writePlaces(out, granted == null ? Map.of() : granted);
+            out.writeInt(batch.size());
+            for (Forwarded each : batch) {
+                each.writeTo(out);
+            }
+        }));
+    }
+}

@@ -1,0 +1,53 @@
+package io.synap.server.shards;
+
+import io.synap.server.shards.GroupClient.Body;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** Encodes the parts of questions and answers that have no fixed length. Stateless. */
+public final class Wire {
+    private Wire() {}
+
+    public static byte[] bytes(Body body) throws IOException {
+        return GroupClient.bytes(body);
+    }
+
+    public static void write(DataOutputStream out, byte[] bytes) throws IOException {
+        out.writeInt(bytes.length);
+        out.write(bytes);
+    }
+
+    /** Other than {@link DataOutputStream#writeUTF}, for a text of any length. */
+    public static void write(DataOutputStream out, String text) throws IOException {
+        write(out, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    public static void write(DataOutputStream out, Map<String, String> texts) throws IOException {
+        out.writeInt(texts.size());
+        for (Map.Entry<String, String> each : texts.entrySet()) {
+            write(out, each.getKey());
+            write(out, each.getValue());
+        }
+    }
+
+    public static byte[] bytes(DataInputStream in) throws IOException {
+        return in.readNBytes(in.readInt());
+    }
+
+    public static String text(DataInputStream in) throws IOException {
+        return new String(bytes(in), StandardCharsets.UTF_8);
+    }
+
+    /** In the order in which they were written. */
+    public static Map<String, String> texts(DataInputStream in) throws IOException {
+        Map<String, String> texts = new LinkedHashMap<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            texts.put(text(in), text(in));
+        }
+        return texts;
+    }
+}
