@@ -109,7 +109,7 @@ final class ClusterWiring {
                 restart));
         features.connect(membership.groups());
         membership.start();
-        telemetry.add(new ClusterMetrics(membership, storage.node().time()));
+        telemetry.add(new ClusterMetrics(membership, storage.node()));
         return membership;
     }
 
