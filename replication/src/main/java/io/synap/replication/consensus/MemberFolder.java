@@ -29,6 +29,15 @@ public final class MemberFolder {
         }
     }
 
+    /** The folder lacks entries that its member has confirmed, so its votes could lose acknowledged writes. */
+    static final class RolledBackException extends IOException {
+        RolledBackException(long last, long confirmed) {
+            super("the folder of this server was put back from an earlier state: it ends with entry " + last
+                    + ", and this member has confirmed entry " + confirmed
+                    + "\nStart it again when the others have a leader; it then copies their data.");
+        }
+    }
+
     private static final Logger LOG = LoggerFactory.getLogger(MemberFolder.class);
 
     private MemberFolder() {}
@@ -47,14 +56,14 @@ public final class MemberFolder {
         if (!(moved || isDamage(failure)) || !Place.isMember(directory) || !group.continuesWithout(self)) {
             return false;
         }
-        RaftGroupId own = Consensus.idOf(directory);
+        FileStore files = new DiskFiles();
+        RaftGroupId own = Consensus.idOf(files, directory);
         if (own != null && !own.equals(group.raft().getGroupId())) {
             throw new IOException(
                     "the folder of this server belongs to another cluster; start it with its own folder, or with an"
                             + " empty one (--data)",
                     failure);
         }
-        FileStore files = new DiskFiles();
         try (Closeable _ = DataDirectory.lock(directory, files)) {
             // In this order: without its votes the member joins as a new one, and without a manifest the rest is
             // damaged.
@@ -81,6 +90,7 @@ public final class MemberFolder {
     private static boolean isDamage(Throwable failure) {
         for (Throwable each = failure; each != null; each = each.getCause()) {
             if (each instanceof DamagedException
+                    || each instanceof RolledBackException
                     || each instanceof ChecksumException
                     || (each instanceof StartRefusedException refused && refused.isDamage())) {
                 return true;

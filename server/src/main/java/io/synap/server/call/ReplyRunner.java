@@ -102,16 +102,24 @@ public final class ReplyRunner {
 
     /** Lets another group answer; false if that is impossible. The reply is an error then. */
     private boolean passOn(PendingReply reply, ShardAwayException away) {
-        if (access.usedOthers(away.shard())) {
-            fail(reply, new SynapException(ErrorCode.CROSS_SLOT));
+        SynapException refusal = access.refusalToRepeat(away.shard());
+        if (refusal != null) {
+            fail(reply, refusal);
             return false;
         }
         endSlice();
         if (reply.passOn(away.shard())) {
             return true;
         }
-        fail(reply, away);
+        fail(reply, away.code() == ErrorCode.MOVED ? elsewhere(away.shard()) : away);
         return false;
+    }
+
+    private SynapException elsewhere(int shard) {
+        return new SynapException(
+                ErrorCode.MOVED,
+                "group " + node.groups().owner(shard) + " of the cluster serves shard " + shard
+                        + ", and this request cannot be passed on; connect to that group");
     }
 
     private void runAgain(PendingReply reply) {

@@ -3,6 +3,7 @@ package io.synap.server.cluster;
 import io.synap.replication.consensus.ClusterStatus;
 import io.synap.replication.consensus.Consensus;
 import io.synap.replication.consensus.Group;
+import io.synap.replication.consensus.Member;
 import io.synap.replication.consensus.Office;
 import io.synap.replication.consensus.Place;
 import io.synap.replication.consensus.Setup;
@@ -104,8 +105,9 @@ public final class Membership implements AutoCloseable {
     public void start() throws IOException {
         String self = leadership.self();
         // Before the cluster's own list of members replaces that of the configuration.
-        leadership.add(new Leadership.Server(
-                self, parts.group().member(self).host(), parts.clientPorts().get(), leadership.pass()));
+        Member own = parts.group().member(self);
+        leadership.add(
+                new Leadership.Server(self, own.host(), parts.clientPorts().get(), leadership.pass()));
         groups.start();
         log.onDeposed(reason -> change(() -> resign(reason)));
         consensus = Consensus.start(
@@ -113,6 +115,7 @@ public final class Membership implements AutoCloseable {
                 parts.config().node(),
                 parts.config().host(),
                 parts.config().keepData(),
+                MemberCopy.seat(parts.config(), source()),
                 source(),
                 log,
                 node::replay,
@@ -123,6 +126,9 @@ public final class Membership implements AutoCloseable {
                 && node.time().now() - log.time() < AGE_MILLIS_MAX
                 && !comparison.hasFailed());
         comparison.start();
+        Thread.ofVirtual()
+                .name("synap-certificate-check")
+                .start(() -> parts.group().checkCertificate(own));
         others.start();
     }
 
@@ -228,8 +234,12 @@ public final class Membership implements AutoCloseable {
             // Others can only join when something was agreed on.
             var _ = log.proof();
             node.follows(null);
-            others.lead();
-            node.become(Role.PRIMARY);
+            try {
+                others.lead();
+                node.become(Role.PRIMARY);
+            } catch (IOException failed) {
+                log.depose(failed);
+            }
         }
     }
 

@@ -5,6 +5,7 @@ import io.synap.replication.clock.ClusterTime;
 import io.synap.replication.consensus.Group;
 import io.synap.replication.consensus.Member;
 import io.synap.replication.consensus.Setup;
+import io.synap.replication.consensus.Spare;
 import io.synap.replication.consensus.Standing;
 import io.synap.server.node.FeatureLevel;
 import io.synap.server.node.Leadership;
@@ -73,6 +74,9 @@ final class OtherMembers implements AutoCloseable {
         long begin = System.nanoTime();
         Standing answer = group.ask(leader);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + 1;
+        if (answer.time().guessed()) {
+            throw new IOException(leader + " does not know the time of the cluster yet");
+        }
         follow(leader, answer.time(), millis);
         return answer;
     }
@@ -83,8 +87,16 @@ final class OtherMembers implements AutoCloseable {
         }
     }
 
-    /** This member leads, and does not follow the time of another one any more. */
-    synchronized void lead() {
+    /**
+     * This member leads, and does not follow the time of another one any more.
+     *
+     * @throws IOException if it does not know the time of the cluster, and the others do not answer
+     */
+    synchronized void lead() throws IOException {
+        FirstTime.learn(
+                node.time(),
+                group.others(leadership.self()),
+                other -> group.ask(other.name()).time());
         node.time().lead(node.engine().time());
     }
 
@@ -110,6 +122,9 @@ final class OtherMembers implements AutoCloseable {
         }
         for (Member each : group.others(leadership.self())) {
             level = Math.min(level, group.ask(each.name()).setup().levelMax());
+        }
+        for (Spare each : group.spares(leadership.self())) {
+            level = Math.min(level, each.setup().levelMax());
         }
         if (!node.featureLevel().allows(level)) {
             LOG.info("all members understand feature level {}; earlier versions cannot join from here on", level);

@@ -33,6 +33,7 @@ public final class Groups {
     public static final int OWN = 0;
 
     private final Engine engine;
+    private final ShardWatches watches = new ShardWatches();
     private final Map<Integer, Server> leaders = new ConcurrentHashMap<>();
     private final List<Consumer<Server>> listeners = new CopyOnWriteArrayList<>();
 
@@ -45,6 +46,7 @@ public final class Groups {
     /** The shards that are not served here; bit i is shard i. */
     private final AtomicLong elsewhere = new AtomicLong();
 
+    private volatile String list = "";
     private volatile int self = FIRST;
     private volatile List<Integer> others = List.of();
 
@@ -76,8 +78,14 @@ public final class Groups {
         return others;
     }
 
+    /** The record that lists the groups; empty if there is none. It is kept here because its shard can be locked for long. */
+    public String list() {
+        return list;
+    }
+
     /** Sets which groups there are. */
-    public void are(int own, List<Integer> further) {
+    public void are(int own, List<Integer> further, String record) {
+        list = record;
         self = own;
         others = List.copyOf(further);
         leaders.keySet().retainAll(further);
@@ -137,6 +145,27 @@ public final class Groups {
         placedNanos.set(shard, System.nanoTime());
         boolean isServed = engine.shard(shard).isServed();
         elsewhere.updateAndGet(shards -> isServed ? shards & ~(1L << shard) : shards | 1L << shard);
+        if (!isServed) {
+            watches.left(shard);
+        }
+    }
+
+    public ShardWatches watches() {
+        return watches;
+    }
+
+    /** The shards that this node serves; bit i is shard i. */
+    long served() {
+        return ~elsewhere.get();
+    }
+
+    boolean isAnyLeaving() {
+        for (long rest = elsewhere.get(); rest != 0; rest &= rest - 1) {
+            if (engine.shard(Long.numberOfTrailingZeros(rest)).placement().state() == State.LEAVING) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Whether this node serves all shards. */
@@ -165,7 +194,7 @@ public final class Groups {
             int shard = Long.numberOfTrailingZeros(rest);
             State state = engine.shard(shard).placement().state();
             if (state == State.LEAVING) {
-                return moving(shard);
+                return ShardAwayException.moving(shard);
             }
             int its = state == State.SERVED ? self : owner(shard);
             apart |= owner != 0 && its != owner;
@@ -176,10 +205,6 @@ public final class Groups {
             return null;
         }
         return apart ? new SynapException(ErrorCode.CROSS_SLOT) : moved(away, owner, slot);
-    }
-
-    private static SynapException moving(int shard) {
-        return new ShardAwayException(shard, ErrorCode.SHARD_MOVING, ErrorCode.SHARD_MOVING.message());
     }
 
     private SynapException moved(int shard, int owner, int slot) {

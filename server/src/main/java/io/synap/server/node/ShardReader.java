@@ -4,6 +4,7 @@ import io.synap.engine.Lookahead;
 import io.synap.engine.Shard;
 import io.synap.engine.kv.EntryVisitor;
 import io.synap.protocol.Slots;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.notify.NotificationRecorder;
 import io.synap.server.time.NodeTime;
@@ -27,7 +28,16 @@ public abstract sealed class ShardReader permits Access {
     private @Nullable Shard open;
 
     /** The shards that the present command has used by a name; bit i is shard i. */
-    private long used;
+    long used;
+
+    /** Whether the present command has changed something that must not be changed twice. */
+    boolean hasChanged;
+
+    /** The shards that it has asked for in vain. */
+    private long refused;
+
+    /** See {@link #bar}. */
+    private long barred;
 
     ShardReader(Node node) {
         this.node = node;
@@ -67,17 +77,18 @@ public abstract sealed class ShardReader permits Access {
      * @throws ShardAwayException if this node does not serve it; then no shard is locked
      */
     public Shard open(long name, int length) {
-        return opened(lockServed(Slots.shardOf(name, length)));
+        int index = Slots.shardOf(name, length);
+        used |= 1L << index;
+        return opened(lockServed(index));
     }
 
     /** Locks a shard if this node serves it. The check comes first too, because a shard that arrives can be locked for long. */
     final Shard lockServed(int index) {
         Shard shard = node.shard(index);
         while (true) {
-            if (shard.isServed()) {
+            if (shard.isServed() && (barred & 1L << index) == 0) {
                 shard.lock();
                 if (shard.isServed()) {
-                    used |= 1L << index;
                     return shard;
                 }
                 shard.unlock();
@@ -101,26 +112,51 @@ public abstract sealed class ShardReader permits Access {
             if (!node.shard(Long.numberOfTrailingZeros(rest)).isServed()) {
                 SynapException refusal = node.groups().refusal(shards, slot);
                 if (refusal != null) {
+                    refused = shards;
                     throw refusal;
                 }
             }
         }
+        if ((shards & barred) != 0) {
+            refused = shards;
+            throw ShardAwayException.moving(Long.numberOfTrailingZeros(shards & barred));
+        }
         used |= shards;
     }
 
-    /** A command begins, see {@link #usedOthers}. */
+    /** A command begins, see {@link #refusalToRepeat}. */
     public void beginCommand() {
         used = 0;
+        hasChanged = false;
+        refused = 0;
     }
 
-    /** Whether the present command has used another shard by a name that is still served here, so that no other group can execute it. */
-    public boolean usedOthers(int shard) {
-        return (used & ~(1L << shard) & node.groups().shardsOf(node.groups().self())) != 0;
+    /** Treats shards as moving until the next call, because earlier requests of the client for them are in another group. */
+    public void bar(long shards) {
+        barred = shards;
     }
 
-    /** As {@link #open}, for a shard by its index, wherever it is served. One that is away is empty. */
+    /** The shards that the present command has asked for in vain; bit i is shard i. */
+    public long refusedShards() {
+        return refused;
+    }
+
+    /**
+     * Why no other group can execute the present command, which needs a shard that is not served here; null if one can. The command may
+     * have created a queue or a room.
+     */
+    public @Nullable SynapException refusalToRepeat(int shard) {
+        if (hasChanged) {
+            return new SynapException(
+                    ErrorCode.LEADER_LOST, "the shard has moved during the request, which may have been executed");
+        }
+        return (used & ~(1L << shard) & node.groups().served()) == 0 ? null : new SynapException(ErrorCode.CROSS_SLOT);
+    }
+
+    /** As {@link #open}, for a shard by its index. One that is not served here is empty. */
     public Shard openAt(int index) {
-        Shard shard = node.shard(index);
+        Shard shard =
+                node.shard(index).isServed() ? node.shard(index) : node.engine().absent();
         shard.lock();
         return opened(shard);
     }
