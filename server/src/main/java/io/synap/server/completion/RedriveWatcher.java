@@ -82,8 +82,8 @@ final class RedriveWatcher {
         long address = name.ensure(source.length, 0);
         Memory.copy(source, 0, address, source.length);
         try {
-            var shard = access.openAt(Slots.shardOf(source));
-            if (!shard.isServed()) {
+            var shard = access.openIfServed(Slots.shardOf(source));
+            if (shard == null) {
                 return null;
             }
             if (redrive.group().length() == 0) {

@@ -161,6 +161,18 @@ public abstract sealed class ShardReader permits Access {
         return opened(shard);
     }
 
+    /** As {@link #openAt}, but null if it is not served here. {@link #close} must follow in any case. */
+    public @Nullable Shard openIfServed(int index) {
+        return openAt(index).equals(node.shard(index)) && openShard().isServed() ? openShard() : null;
+    }
+
+    /** The results depend on all that was executed until now. */
+    public void observeAll() {
+        for (int index = 0; index < Slots.SHARDS; index++) {
+            progress.observe(index);
+        }
+    }
+
     private Shard opened(Shard shard) {
         open = shard;
         progress.observe(shard.index());

@@ -59,9 +59,9 @@ final class GroupOutbox {
         }
     }
 
-    /** Sends until the group is removed from the cluster. */
+    /** Sends until the group is removed from the cluster, or the server stops. */
     void run() throws InterruptedException {
-        while (questions.node().groups().others().contains(group)) {
+        while (!questions.isClosed() && questions.node().groups().others().contains(group)) {
             List<Forwarded> batch = take();
             try {
                 if (!batch.isEmpty()) {

@@ -345,6 +345,11 @@ public final class GroupQuestions implements Gathering {
         }
     }
 
+    /** Whether the server stops. */
+    public boolean isClosed() {
+        return threads.isShutdown();
+    }
+
     /** The threads were shut down before. */
     void close() {
         var _ = jobs.shutdownNow();

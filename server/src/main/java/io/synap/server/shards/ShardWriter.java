@@ -1,6 +1,5 @@
 package io.synap.server.shards;
 
-import io.synap.protocol.Slots;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.OperationCodec;
@@ -83,10 +82,7 @@ final class ShardWriter {
     }
 
     private synchronized long observeAll() {
-        for (int index = 0; index < Slots.SHARDS; index++) {
-            var _ = access.openAt(index);
-            access.close();
-        }
+        access.observeAll();
         access.endBatch();
         return access.takeAwaited();
     }

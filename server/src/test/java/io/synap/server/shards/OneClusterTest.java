@@ -14,7 +14,12 @@ import io.synap.server.process.RespClient;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.URL;
+import java.net.URLConnection;
 import java.net.URLEncoder;
+import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,6 +38,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -244,11 +250,19 @@ class OneClusterTest {
     }
 
     @Test
-    void presenceIsKeptInTheGroupOfTheRoom() {
-        try (SynapClient client = client(2);
-                Listening _ = client.presence().join("{far}lobby", "ann")) {
-            Eventually.until(() -> get(2, "/presence/%7Bfar%7Dlobby").contains("ann"));
-            assertThat(get(1, "/presence/%7Bfar%7Dlobby")).contains("ann");
+    void presenceIsKeptInTheGroupOfTheRoom() throws InterruptedException {
+        String lobby = "/presence/%7Blobby%7D";
+        try (HttpClient http = HttpClient.newHttpClient();
+                JsonSocket socket = new JsonSocket(http, groups.httpPort(2), "/ws", null)) {
+            socket.ask("presence.join", "{'room':'{lobby}','member':'ann'}");
+            assertThat(get(1, lobby)).contains("ann");
+            assertThat(get(2, lobby)).contains("ann");
+
+            groups.move("{lobby}", 2);
+
+            assertThat(socket.next().toString()).contains("SHARD_MOVING");
+            socket.ask("presence.join", "{'room':'{lobby}','member':'bob'}");
+            assertThat(get(1, lobby)).contains("bob").doesNotContain("ann");
         }
     }
 
@@ -304,6 +318,10 @@ class OneClusterTest {
 
     @Test
     @Order(Integer.MAX_VALUE - 1)
+    @EnabledIfSystemProperty(
+            named = "synap.cluster",
+            matches = "all",
+            disabledReason = "it takes long; see CONTRIBUTING.md")
     void groupThatLetsEverybodyInServesNobody(@TempDir Path empty) throws IOException {
         groups.authorize(ADMIN);
         groups.stop(2);
@@ -335,6 +353,13 @@ class OneClusterTest {
                 assertThat(client.call("PUBLISH", "news", large)).isEqualTo(0L);
             }
         }
-        assertThat(get(1, "/../../metrics")).containsPattern("pubsub_dropped_total.reason=.other_group.. [1-9]");
+        URL metrics = URI.create("http://127.0.0.1:" + groups.httpPort(1) + "/metrics")
+                .toURL();
+        URLConnection scrape = metrics.openConnection();
+        scrape.setRequestProperty("Authorization", ADMIN);
+        try (InputStream in = scrape.getInputStream()) {
+            assertThat(new String(in.readAllBytes(), StandardCharsets.UTF_8))
+                    .containsPattern("pubsub_dropped_total.reason=.other_group.. [1-9]");
+        }
     }
 }

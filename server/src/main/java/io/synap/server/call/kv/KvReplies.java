@@ -205,15 +205,12 @@ public final class KvReplies {
 
     /** Deletes all keys, and answers their number. */
     void flush(CommandCall call) {
-        store.access().ensureServing();
-        boolean hadAll = store.servesAll();
-        long here = hadAll ? store.flush() : 0;
-        Consumer<Long> reply = more ->
-                call.out().beginObject().name("flushed").number(here + more).endObject();
-        // A shard can have begun to leave in between.
-        if (hadAll && store.servesAll()) {
-            reply.accept(0L);
+        Consumer<Long> reply =
+                count -> call.out().beginObject().name("flushed").number(count).endObject();
+        if (store.servesAll()) {
+            reply.accept(store.flush());
         } else {
+            store.access().ensureServing();
             call.await(KeysOfGroups.flush(store.access()), reply);
         }
     }

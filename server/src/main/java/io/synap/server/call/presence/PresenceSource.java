@@ -8,6 +8,8 @@ import io.synap.server.call.LiveSource;
 import io.synap.server.call.LiveSubscription;
 import io.synap.server.call.Outlet;
 import io.synap.server.node.Access;
+import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.ShardWatches;
 import io.synap.server.value.NativeText;
 import io.synap.server.value.ValueOutput;
 
@@ -28,12 +30,13 @@ final class PresenceSource implements LiveSource {
     @Override
     public LiveSubscription open(CommandCall call, Outlet outlet) {
         call.key(room, "room");
-        access.ensureServed(1L << Slots.shardOf(room.address(), room.length()));
+        int shard = Slots.shardOf(room.address(), room.length());
+        access.ensureServed(1L << shard);
         Bytes name = Bytes.of(room.toArray());
         Membership membership = Membership.of(call.payload()).checked(call, room);
         PresenceSubscription presence = PresenceSubscription.open(
                 feeds, name, membership, call.arguments().flag("watch"), outlet);
-        return new Joined(name, membership.member(), presence);
+        return new Joined(name, membership.member(), presence, shard, outlet);
     }
 
     private final class Joined implements LiveSubscription {
@@ -41,10 +44,26 @@ final class PresenceSource implements LiveSource {
         private final String member;
         private final PresenceSubscription presence;
 
-        Joined(Bytes name, String member, PresenceSubscription presence) {
+        private final int shard;
+        private final Outlet outlet;
+        private final ShardWatches.Watch watch;
+        private boolean closed;
+
+        Joined(Bytes name, String member, PresenceSubscription presence, int shard, Outlet outlet) {
             this.name = name;
             this.member = member;
             this.presence = presence;
+            this.shard = shard;
+            this.outlet = outlet;
+            watch = access.groups().watches().add(1L << shard, outlet.loop(), _ -> moved());
+        }
+
+        /** Members do not move with the shard, so the client has to join again. */
+        private void moved() {
+            if (!closed) {
+                close();
+                outlet.end(ShardAwayException.moving(shard));
+            }
         }
 
         @Override
@@ -56,11 +75,18 @@ final class PresenceSource implements LiveSource {
 
         @Override
         public void resume() {
-            presence.resume();
+            // It can have left just before the watch began.
+            if (access.shard(shard).isServed()) {
+                presence.resume();
+            } else {
+                moved();
+            }
         }
 
         @Override
         public void close() {
+            closed = true;
+            watch.cancel();
             presence.close();
         }
     }

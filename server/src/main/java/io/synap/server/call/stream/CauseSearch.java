@@ -142,6 +142,9 @@ final class CauseSearch {
 
         private void step() {
             long next = search();
+            if (away) {
+                return;
+            }
             EventBatch batch = store.batch();
             for (int i = 0; i < batch.count(); i++) {
                 RoomLabel label = labels.get(i);
@@ -164,11 +167,14 @@ final class CauseSearch {
             id.set(correlation);
             int most = Math.min(SLICE_EVENTS, limit - found.size());
             try {
-                Shard open = store.access().openAt(shard);
+                Shard open = store.access().openIfServed(shard);
+                away = open == null;
+                if (open == null) {
+                    return place;
+                }
                 StreamSpace space = open.streams();
                 store.batch().begin(space, most, SLICE_BYTES);
-                away = !open.isServed();
-                return away ? place : space.correlated(id.address(), id.length(), place, most, this::take);
+                return space.correlated(id.address(), id.length(), place, most, this::take);
             } finally {
                 store.access().close();
             }

@@ -143,8 +143,8 @@ final class Descendants implements Slice {
     private long search(Cause cause) {
         text.set(cause.id);
         try {
-            Shard shard = store.access().openAt(cause.shard);
-            if (!shard.isServed()) {
+            Shard shard = store.access().openIfServed(cause.shard);
+            if (shard == null) {
                 throw new SynapException(
                         ErrorCode.NOT_SUPPORTED,
                         "the effects of an event cannot be searched while the shards are in several groups of the"

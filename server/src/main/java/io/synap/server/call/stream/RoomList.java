@@ -117,8 +117,8 @@ final class RoomList implements Slice {
     private boolean slice() {
         int visited = 0;
         try {
-            Shard open = access.openAt(shard);
-            if (!open.isServed()) {
+            Shard open = access.openIfServed(shard);
+            if (open == null) {
                 return false;
             }
             for (Room room : open.streams().after(after)) {
