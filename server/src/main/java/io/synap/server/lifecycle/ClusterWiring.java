@@ -43,7 +43,8 @@ final class ClusterWiring {
                 Replication copies,
                 Telemetry telemetry,
                 Supplier<ClientPorts> ports,
-                Runnable restart)
+                Runnable restart,
+                GroupWiring features)
                 throws IOException;
     }
 
@@ -84,7 +85,8 @@ final class ClusterWiring {
             Replication copies,
             Telemetry telemetry,
             Supplier<ClientPorts> ports,
-            Runnable restart)
+            Runnable restart,
+            GroupWiring features)
             throws IOException {
         Map<String, String> limits = limits(config);
         AgreedLog agreed = storage.agreed();
@@ -112,6 +114,7 @@ final class ClusterWiring {
                 ports,
                 copies::port,
                 restart));
+        features.connect(membership.groups());
         membership.start();
         telemetry.add(new ClusterMetrics(membership, storage.node()));
         return membership;

@@ -76,6 +76,17 @@ final class ShardWriter {
         });
     }
 
+    /** Returns when a majority has all that was executed until now. */
+    void confirm() throws IOException, InterruptedException {
+        await(observeAll());
+    }
+
+    private synchronized long observeAll() {
+        access.observeAll();
+        access.endBatch();
+        return access.takeAwaited();
+    }
+
     private synchronized long execute(long shards, Change change) throws IOException, InterruptedException {
         access.tick();
         access.ensureServing();

@@ -1,11 +1,15 @@
 package io.synap.server.call.presence;
 
+import io.synap.protocol.Slots;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.NameText;
 import io.synap.server.call.CommandCall;
 import io.synap.server.call.LiveSource;
 import io.synap.server.call.LiveSubscription;
 import io.synap.server.call.Outlet;
+import io.synap.server.node.Access;
+import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.ShardWatches;
 import io.synap.server.value.NativeText;
 import io.synap.server.value.ValueOutput;
 
@@ -15,20 +19,24 @@ import io.synap.server.value.ValueOutput;
  */
 final class PresenceSource implements LiveSource {
     private final PresenceFeeds feeds;
+    private final Access access;
     private final NativeText room = new NativeText();
 
-    PresenceSource(PresenceFeeds feeds) {
+    PresenceSource(PresenceFeeds feeds, Access access) {
+        this.access = access;
         this.feeds = feeds;
     }
 
     @Override
     public LiveSubscription open(CommandCall call, Outlet outlet) {
         call.key(room, "room");
+        int shard = Slots.shardOf(room.address(), room.length());
+        access.ensureServed(1L << shard);
         Bytes name = Bytes.of(room.toArray());
         Membership membership = Membership.of(call.payload()).checked(call, room);
         PresenceSubscription presence = PresenceSubscription.open(
                 feeds, name, membership, call.arguments().flag("watch"), outlet);
-        return new Joined(name, membership.member(), presence);
+        return new Joined(name, membership.member(), presence, shard, outlet);
     }
 
     private final class Joined implements LiveSubscription {
@@ -36,10 +44,26 @@ final class PresenceSource implements LiveSource {
         private final String member;
         private final PresenceSubscription presence;
 
-        Joined(Bytes name, String member, PresenceSubscription presence) {
+        private final int shard;
+        private final Outlet outlet;
+        private final ShardWatches.Watch watch;
+        private boolean closed;
+
+        Joined(Bytes name, String member, PresenceSubscription presence, int shard, Outlet outlet) {
             this.name = name;
             this.member = member;
             this.presence = presence;
+            this.shard = shard;
+            this.outlet = outlet;
+            watch = access.groups().watches().add(1L << shard, outlet.loop(), _ -> moved());
+        }
+
+        /** Members do not move with the shard, so the client has to join again. */
+        private void moved() {
+            if (!closed) {
+                close();
+                outlet.end(ShardAwayException.moving(shard));
+            }
         }
 
         @Override
@@ -51,11 +75,18 @@ final class PresenceSource implements LiveSource {
 
         @Override
         public void resume() {
-            presence.resume();
+            // It can have left just before the watch began.
+            if (access.shard(shard).isServed()) {
+                presence.resume();
+            } else {
+                moved();
+            }
         }
 
         @Override
         public void close() {
+            closed = true;
+            watch.cancel();
             presence.close();
         }
     }
