@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /** The commands about connections and the server itself, part of {@link CommandCatalogue}. */
 final class ServerCatalogue {
-    static final List<CommandSpec> ALL = Stream.of(connection(), server(), persistence(), routes())
+    static final List<CommandSpec> ALL = Stream.of(connection(), server(), persistence(), cluster(), routes())
             .flatMap(List::stream)
             .toList();
 
@@ -100,25 +100,8 @@ final class ServerCatalogue {
     }
 
     /** What the Redis protocol does not have, or has as a subcommand. */
-    private static List<CommandSpec> routes() {
+    private static List<CommandSpec> cluster() {
         return List.of(
-                named(Permission.READ, "info", "Returns information about the server.")
-                        .takes("section?:string"),
-                named(Permission.READ, "command.list", "Lists the names of all commands.")
-                        .answers("commands:array count:integer"),
-                named(Permission.ADMIN, "config.show", "Lists the settings in force.")
-                        .answers("settings:array count:integer"),
-                named(Permission.ADMIN, "config.reload", "Reads the configuration file again.")
-                        .answers("settings:array count:integer"),
-                named(Permission.READ, "replication.info", "Returns the role, the primary and the replicas.")
-                        .answers("role:string history:string operations:integer port:integer primary?:object"
-                                + " replicas:array")
-                        .onAll(),
-                named(Permission.ADMIN, "replication.follow", "Makes the server a replica of another one.")
-                        .takes("address:string replace?:boolean")
-                        .answers("role:string changed:boolean"),
-                named(Permission.ADMIN, "replication.promote", "Makes the server a primary.")
-                        .answers("role:string changed:boolean"),
                 named(Permission.READ, "cluster.status", "Returns the leader and the members of the cluster.")
                         .answers("node:string leader:string term:integer members:array")
                         .onAll(),
@@ -148,7 +131,28 @@ final class ServerCatalogue {
                                 "cluster.take_over",
                                 "Lets a group serve, without their data, the shards that no group has.")
                         .takes("group:integer lost?:array")
-                        .answers("shards:integer"),
+                        .answers("shards:integer"));
+    }
+
+    private static List<CommandSpec> routes() {
+        return List.of(
+                named(Permission.READ, "info", "Returns information about the server.")
+                        .takes("section?:string"),
+                named(Permission.READ, "command.list", "Lists the names of all commands.")
+                        .answers("commands:array count:integer"),
+                named(Permission.ADMIN, "config.show", "Lists the settings in force.")
+                        .answers("settings:array count:integer"),
+                named(Permission.ADMIN, "config.reload", "Reads the configuration file again.")
+                        .answers("settings:array count:integer"),
+                named(Permission.READ, "replication.info", "Returns the role, the primary and the replicas.")
+                        .answers("role:string history:string operations:integer port:integer primary?:object"
+                                + " replicas:array")
+                        .onAll(),
+                named(Permission.ADMIN, "replication.follow", "Makes the server a replica of another one.")
+                        .takes("address:string replace?:boolean")
+                        .answers("role:string changed:boolean"),
+                named(Permission.ADMIN, "replication.promote", "Makes the server a primary.")
+                        .answers("role:string changed:boolean"),
                 named(Permission.ADMIN, "client.list", "Lists the connections of all transports.")
                         .answers("clients:array count:integer"),
                 named(Permission.ADMIN, "client.kill", "Closes a connection.")

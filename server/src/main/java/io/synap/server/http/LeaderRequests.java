@@ -140,7 +140,7 @@ final class LeaderRequests {
      * Passes on a request whose body was read to the group that serves a shard.
      *
      * @param here executes the request on this node, if the shard has come back
-     * @return false if it has gone from group to group too often, or if its answer has begun
+     * @return false if it has gone from group to group too often, or if a part of its answer was sent
      */
     boolean passOn(Exchange exchange, int shard, Consumer<Exchange> here) {
         String passed = Objects.requireNonNullElse(exchange.header(HeaderNames.GROUPS_PASSED), "");

@@ -7,6 +7,7 @@ import io.synap.server.command.AccessControl;
 import io.synap.server.command.CommandFlag;
 import io.synap.server.command.LeaderCommands;
 import io.synap.server.node.Access;
+import io.synap.server.node.Leadership;
 import io.synap.server.node.Node;
 import io.synap.server.node.ShardAwayException;
 import org.slf4j.Logger;
@@ -61,7 +62,7 @@ final class CommandDispatcher {
             }
             call.begin(connection, arguments, command);
             if (isForLeader(connection, command, arguments)) {
-                connection.passOn();
+                connection.passOn(isRedirected(connection, command));
                 return false;
             }
             check(connection, command, arguments);
@@ -77,6 +78,11 @@ final class CommandDispatcher {
                 client.identity().refused(command.lowerName(), client.who().host(), error);
             }
             reply.rewind();
+            if (isForNextLeader(error.code())) {
+                endProgress(connection);
+                connection.abort();
+                return false;
+            }
             reply.error(error);
         } catch (BufferLimitException limit) {
             endProgress(connection);
@@ -136,11 +142,24 @@ final class CommandDispatcher {
         if (connection.takeLeaderMissing()) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
-        // As in Redis Cluster, channels belong to no slot.
-        if (client.knowsSlots() && !command.spec().has(CommandFlag.PUBSUB)) {
+        Leadership leadership = node.leadership();
+        if (isRedirected(connection, command) && leadership != null && leadership.otherLeader() != null) {
             ClusterCommands.redirect(node, command.spec().keys(), arguments);
         }
         return true;
+    }
+
+    /** Whether the client finds the leader itself. As in Redis Cluster, channels belong to no slot. */
+    private static boolean isRedirected(RespConnection connection, Command command) {
+        return connection.client().knowsSlots() && !command.spec().has(CommandFlag.PUBSUB);
+    }
+
+    /**
+     * Whether the leadership has ended while a command began. Its connection would end in a moment anyway, and clients repeat a
+     * command after that, but not after an error.
+     */
+    private boolean isForNextLeader(ErrorCode refusal) {
+        return (refusal == ErrorCode.STARTING || refusal == ErrorCode.READ_ONLY) && node.isBehindLeader();
     }
 
     /** Whether the client may execute the command with this number of arguments. */

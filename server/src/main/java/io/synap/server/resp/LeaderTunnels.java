@@ -39,8 +39,12 @@ final class LeaderTunnels {
         this.route = new LeaderRoute(node, vertx, context);
     }
 
-    /** Passes on a connection whose next request waits. If there is no leader in time, the request is executed here, and fails. */
-    void open(RespConnection connection) {
+    /**
+     * Passes on a connection whose next request waits. If there is no leader in time, the request is executed here, and fails.
+     *
+     * @param onlyWaits whether its client is told the leader instead, once there is one
+     */
+    void open(RespConnection connection, boolean onlyWaits) {
         LeaderRoute.Request request = new LeaderRoute.Request() {
             @Override
             public void executeHere() {
@@ -64,7 +68,9 @@ final class LeaderTunnels {
                     return;
                 }
                 int port = leader.ports().resp();
-                if (port == 0) {
+                if (onlyWaits) {
+                    stay(false);
+                } else if (port == 0) {
                     again.run();
                 } else {
                     route.connect(

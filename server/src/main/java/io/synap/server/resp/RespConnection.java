@@ -242,10 +242,10 @@ final class RespConnection extends HalfCloseHandler {
 
     // Another server
 
-    /** Lets the leader of the cluster serve this connection, from the current request on. */
-    void passOn() {
+    /** See {@link LeaderTunnels#open}. */
+    void passOn(boolean onlyWaits) {
         stops.add(ConnectionStops.AWAITING_LEADER);
-        loop.tunnels().open(this);
+        loop.tunnels().open(this, onlyWaits);
     }
 
     /** The connection is not passed on. */

@@ -29,10 +29,11 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,6 +50,10 @@ public final class GroupOffice implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupOffice.class);
     private static final int QUESTIONS_MAX = 64;
+
+    /** Those for questions, and a few for each other group. */
+    private static final int THREADS_MAX = 512;
+
     private static final long CLOSE_SECONDS_MAX = 30;
 
     private final Node node;
@@ -62,7 +67,12 @@ public final class GroupOffice implements AutoCloseable {
     private final Semaphore questions = new Semaphore(QUESTIONS_MAX);
 
     /** Platform threads, because the copy of a shard keeps one busy. */
-    private final ExecutorService threads = Executors.newCachedThreadPool(
+    private final ExecutorService threads = new ThreadPoolExecutor(
+            0,
+            THREADS_MAX,
+            1,
+            TimeUnit.MINUTES,
+            new SynchronousQueue<>(),
             Thread.ofPlatform().name("synap-groups-", 0).daemon().factory());
 
     /** By the number of the group. Confined to the thread that runs. */

@@ -178,6 +178,11 @@ final class CommandScript {
         cluster.status {}
         cluster.drain {'node':'n1'}
         cluster.remove {'node':'n1'}
+        cluster.groups {}
+        cluster.add_group {'nodes':'m1@127.0.0.1:1'}
+        cluster.remove_group {'group':2}
+        cluster.move {'shard':1,'group':2}
+        cluster.take_over {'group':1}
         command.list {}
         info {}
         user.create {'username':'root','password':'correct horse','is_admin':true}

@@ -36,9 +36,14 @@ class CatalogueTest {
         changes.unsubscribe          changes tail
         client.kill                  clients
         client.list                  clients
+        cluster.add_group            cluster add-group
         cluster.drain                cluster drain
+        cluster.groups               cluster groups
+        cluster.move                 cluster move
         cluster.remove               cluster remove
+        cluster.remove_group         cluster remove-group
         cluster.status               cluster status
+        cluster.take_over            cluster take-over
         command.list                 command
         config.reload                config reload
         config.show                  config show
