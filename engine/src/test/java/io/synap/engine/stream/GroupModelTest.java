@@ -225,7 +225,8 @@ final class GroupModelTest {
         while (true) {
             store.pass(5_000);
             model.pass(store.now);
-            String got = Objects.requireNonNull(model.read("last", 1_000, store.now));
+            // A read is refused while the group is full of events that wait for their retry.
+            String got = Objects.requireNonNullElse(model.read("last", 1_000, store.now), "");
             assertThat(store.read("last", 1_000)).isEqualTo(got);
             if (got.isEmpty() && model.pending.isEmpty()) {
                 break;

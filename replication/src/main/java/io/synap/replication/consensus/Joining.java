@@ -258,6 +258,10 @@ final class Joining implements AutoCloseable {
             attendance.announceReplacement(vacancy.lost(), status.leader());
         }
         group.change(Stream.concat(vacancy.staying().stream(), Stream.of(self)).toList(), status);
+        if (!vacancy.lost().isEmpty()) {
+            // It can have returned, and confirmed an entry meanwhile.
+            attendance.announceReplacement(vacancy.lost(), status.leader());
+        }
     }
 
     /** The cluster has no leader that could let this server join. */

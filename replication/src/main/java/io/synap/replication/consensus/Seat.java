@@ -56,13 +56,14 @@ public record Seat(FileStore files, Path directory, boolean spare, int replaceSe
 
     Optional<Vacancy> vacancy(ClusterStatus status, Past past) throws IOException {
         List<Member> voters = status.voters();
-        if (voters.size() < VOTERS_MAX
-                && (has(RETURNING) || (!spare && (voters.size() % 2 == 0 || !past.wasReplaced())))) {
-            return Optional.of(new Vacancy(voters, ""));
-        }
         // The others must be a majority before and after the change, so that nothing depends on the new voter.
         long answering =
                 status.members().stream().filter(ClusterStatus.State::answers).count();
+        if (voters.size() < VOTERS_MAX
+                && (voters.size() == 1 || 2 * answering > voters.size() + 1)
+                && (has(RETURNING) || (!spare && (voters.size() % 2 == 0 || !past.wasReplaced())))) {
+            return Optional.of(new Vacancy(voters, ""));
+        }
         if (replaceSeconds == 0 || 2 * answering <= voters.size()) {
             return Optional.empty();
         }

@@ -72,6 +72,12 @@ final class SeatTest {
     }
 
     @Test
+    void noFreePlaceIsTakenWhileTheMajorityWouldNeedIt() throws IOException {
+        assertThat(lost(seat(false, 0), voters(0, 0, 30))).isEmpty();
+        assertThat(lost(seat(false, 0), voters(0))).contains("");
+    }
+
+    @Test
     void nobodyIsReplacedUnlessTheOthersAreAMajority() throws IOException {
         assertThat(lost(seat(true, TEN_MINUTES), voters(0, 3, 600))).isEmpty();
         assertThat(lost(seat(true, TEN_MINUTES), voters(0, 0, 3, 600))).isEmpty();

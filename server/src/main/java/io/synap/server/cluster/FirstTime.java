@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletionService;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +40,9 @@ final class FirstTime {
 
     private static final Logger LOG = LoggerFactory.getLogger(FirstTime.class);
 
+    /** How long the other members can take when a majority has answered. */
+    private static final long REST_MILLIS_MAX = 1_000;
+
     private FirstTime() {}
 
     /**
@@ -61,7 +65,13 @@ final class FirstTime {
         List<Answer> guesses = new ArrayList<>(List.of(own));
         for (int i = 0; i < others.size(); i++) {
             try {
-                Answer answer = answers.take().get();
+                boolean isMajority = 2 * guesses.size() > others.size() + 1;
+                Future<Answer> next =
+                        isMajority ? answers.poll(REST_MILLIS_MAX, TimeUnit.MILLISECONDS) : answers.take();
+                if (next == null) {
+                    break;
+                }
+                Answer answer = next.get();
                 if (!answer.time().guessed()) {
                     return answer;
                 }

@@ -132,8 +132,9 @@ final class LeaderWatch implements Closeable {
     private View ask(LeaderLink open) throws IOException {
         Member leader = open.leader();
         long begin = System.nanoTime();
-        ClusterStatus status = open.status();
+        // In this order, so that the members are at least those at the place.
         Standing standing = open.standing();
+        ClusterStatus status = open.status();
         Place place = standing.place();
         if (place == null || !status.leader().equals(leader.name())) {
             throw new IOException(leader.name() + " does not lead");

@@ -78,7 +78,7 @@ final class CommandDispatcher {
                 client.identity().refused(command.lowerName(), client.who().host(), error);
             }
             reply.rewind();
-            if (isForNextLeader(error.code())) {
+            if (command != null && isForNextLeader(connection, command, error.code())) {
                 endProgress(connection);
                 connection.abort();
                 return false;
@@ -158,8 +158,9 @@ final class CommandDispatcher {
      * Whether the leadership has ended while a command began. Its connection would end in a moment anyway, and clients repeat a
      * command after that, but not after an error.
      */
-    private boolean isForNextLeader(ErrorCode refusal) {
-        return (refusal == ErrorCode.STARTING || refusal == ErrorCode.READ_ONLY) && node.isBehindLeader();
+    private boolean isForNextLeader(RespConnection connection, Command command, ErrorCode refusal) {
+        return (refusal == ErrorCode.STARTING || refusal == ErrorCode.READ_ONLY)
+                && LeaderCommands.isForLeader(node, command.spec(), connection.client());
     }
 
     /** Whether the client may execute the command with this number of arguments. */

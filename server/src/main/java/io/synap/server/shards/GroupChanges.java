@@ -69,8 +69,7 @@ final class GroupChanges {
                         present.last(),
                         present.members())
                 .with(Groups.FIRST, clients.members(Groups.FIRST)));
-        try (GroupClient client =
-                new GroupClient(clients.own(), 0, () -> members, list::cluster, GroupClients.PATIENCE)) {
+        try (GroupClient client = new GroupClient(clients.own(), 0, () -> members, () -> list, GroupClients.PATIENCE)) {
             // The first question only checks, so that a mistake uses up no number.
             int known = client.ask(JOIN, offer(list)).readInt();
             int number = known != 0 ? known : join(client);

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Asks the leader of a group, and looks for it again after a failure. Confined to one thread, which waits for the answers.
  *
- * <p>A question has the text of the cluster, the number of the group, its kind, and a body. An answer has a status, and a body or a reason.
+ * <p>A question has the text of the cluster, the numbers of the group that asks and of the one that is meant,
+ * its kind, and a body. An answer has a status, and a body or a reason.
  */
 public final class GroupClient implements Closeable {
 
@@ -37,7 +38,7 @@ public final class GroupClient implements Closeable {
     private final Group own;
     private final int number;
     private final Supplier<List<Member>> members;
-    private final Supplier<String> cluster;
+    private final Supplier<GroupList> list;
     private final Duration patience;
     private @Nullable GroupLink link;
 
@@ -46,11 +47,11 @@ public final class GroupClient implements Closeable {
      * @param number of the group that is meant; other groups refuse the questions
      * @param members those that are asked for their leader
      */
-    GroupClient(Group own, int number, Supplier<List<Member>> members, Supplier<String> cluster, Duration patience) {
+    GroupClient(Group own, int number, Supplier<List<Member>> members, Supplier<GroupList> list, Duration patience) {
         this.own = own;
         this.number = number;
         this.members = members;
-        this.cluster = cluster;
+        this.list = list;
         this.patience = patience;
     }
 
@@ -61,7 +62,9 @@ public final class GroupClient implements Closeable {
      */
     public DataInputStream ask(String kind, Body body) throws IOException {
         byte[] question = bytes(out -> {
-            out.writeUTF(cluster.get());
+            GroupList known = list.get();
+            out.writeUTF(known.cluster());
+            out.writeInt(known.self());
             out.writeInt(number);
             out.writeUTF(kind);
             body.writeTo(out);

@@ -14,7 +14,7 @@ public record GroupClients(Node node, Group own) {
 
     /** A client for the leader of a group. The caller closes it. */
     public GroupClient of(int group, Duration patience) {
-        return new GroupClient(own, group, () -> members(group), () -> list().cluster(), patience);
+        return new GroupClient(own, group, () -> members(group), this::list, patience);
     }
 
     GroupClient of(int group) {

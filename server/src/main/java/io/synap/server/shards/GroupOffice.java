@@ -215,7 +215,8 @@ public final class GroupOffice implements AutoCloseable {
 
     private byte[] answer(DataInputStream in) {
         try {
-            Body answer = handler(in.readUTF(), in.readInt(), in.readUTF()).answer(in);
+            Body answer = handler(in.readUTF(), in.readInt(), in.readInt(), in.readUTF())
+                    .answer(in);
             return GroupClient.bytes(out -> {
                 out.writeByte(GroupClient.ANSWERED);
                 answer.writeTo(out);
@@ -230,7 +231,7 @@ public final class GroupOffice implements AutoCloseable {
         }
     }
 
-    private Handler handler(String cluster, int group, String kind) throws IOException {
+    private Handler handler(String cluster, int asker, int group, String kind) throws IOException {
         Handler handler = handlers.get(kind);
         if (handler == null) {
             throw new RefusedException("the version of this group does not know the question '" + kind + "'");
@@ -248,6 +249,10 @@ public final class GroupOffice implements AutoCloseable {
         }
         if (group != list.self()) {
             throw new RefusedException("group " + list.self() + " runs at the addresses of group " + group);
+        }
+        // A group that was removed can still run.
+        if (asker != list.self() && !list.others().contains(asker) && !kind.equals(GroupState.QUESTION)) {
+            throw new IOException("group " + asker + " does not belong to the cluster");
         }
         return handler;
     }

@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -82,6 +83,9 @@ public final class GroupQuestions implements Gathering {
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(JOBS_WAITING_MAX),
             Thread.ofPlatform().name("synap-gather-", 0).daemon().factory());
+
+    /** The groups that were last told something in vain. */
+    private final Set<Integer> silent = ConcurrentHashMap.newKeySet();
 
     /** By the number of the group. */
     private final Map<Integer, LinkedBlockingDeque<GroupClient>> idle = new ConcurrentHashMap<>();
@@ -221,7 +225,21 @@ public final class GroupQuestions implements Gathering {
     /** As {@link #insist}, for the group that serves the shard of a name. */
     public void tellOwner(byte[] name, String kind, Body body) throws InterruptedException {
         int shard = Slots.shardOf(name);
-        var _ = insist(() -> groups.server(shard), Leadership.WAIT_MILLIS_MAX, kind, body);
+        int owner = groups.owner(shard);
+        // Others wait behind this, so a group that has not returned is not waited for again.
+        boolean isAway = silent.contains(owner) && groups.leader(owner) == null;
+        if (isAway) {
+            throw new SynapException(ErrorCode.NO_LEADER);
+        }
+        try {
+            var _ = insist(() -> groups.server(shard), Leadership.WAIT_MILLIS_MAX, kind, body);
+            silent.remove(owner);
+        } catch (SynapException failed) {
+            if (failed.code() == ErrorCode.NO_LEADER && owner != groups.self()) {
+                silent.add(owner);
+            }
+            throw failed;
+        }
     }
 
     @Override

@@ -71,7 +71,10 @@ final class GroupWatch {
         GroupState state = GroupState.ask(client);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + 1;
         state.moves().forEach((shard, moves) -> groups.serves(group, shard, moves));
-        groups.leader(group, state.leader().in(group));
+        // Clients of a group that was removed must not reach the cluster.
+        groups.leader(
+                group,
+                state.list().others().contains(groups.self()) ? state.leader().in(group) : null);
         follow(state.time(), millis);
         if (node.role() == Role.PRIMARY) {
             for (Map.Entry<Integer, Long> each : state.moves().entrySet()) {

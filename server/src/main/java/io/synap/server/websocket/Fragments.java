@@ -10,6 +10,7 @@ final class Fragments {
     private final ArrayDeque<ByteBuf> frames = new ArrayDeque<>(2);
     private int opcode;
     private boolean complete;
+    private boolean cut;
 
     Fragments(boolean binary) {
         opcode = binary ? FrameHeader.BINARY : FrameHeader.TEXT;
@@ -23,9 +24,13 @@ final class Fragments {
         complete = last;
     }
 
-    /** The rest will not arrive. Only a close frame may follow. */
+    /** The rest will not arrive. No other message may follow. */
     void cut() {
-        complete = true;
+        cut = true;
+    }
+
+    boolean isCut() {
+        return cut;
     }
 
     /** The next frame to send. There must be one. */

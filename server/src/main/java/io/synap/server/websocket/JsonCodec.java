@@ -23,6 +23,14 @@ import org.jspecify.annotations.Nullable;
 final class JsonCodec implements FrameCodec {
     static final String SUBPROTOCOL = "synap.v1.json";
     private static final byte[] BARE_HEAD = {'{'};
+    private static final byte[] NO_TEXT = {};
+
+    private final boolean keepsText;
+
+    /** @param keepsText whether requests can be passed on to another group, which needs them as they were sent */
+    JsonCodec(boolean keepsText) {
+        this.keepsText = keepsText;
+    }
 
     /**
      * A decoded command.
@@ -84,7 +92,7 @@ final class JsonCodec implements FrameCodec {
                 Envelope.requestId(envelope.get("request_id")),
                 command != null && command.isTextual() ? command.textValue() : "",
                 Fields.of(envelope),
-                message);
+                keepsText ? message : NO_TEXT);
         return new Message(SessionId.NONE, List.of(request));
     }
 

@@ -365,6 +365,9 @@ final class WebSocketOutput {
             loop.metrics().sent(0, frame.readableBytes());
             write(frame);
         }
+        if (large.isCut() && !large.isComplete()) {
+            var _ = context.close();
+        }
         return large.isComplete() && !large.hasFrames();
     }
 

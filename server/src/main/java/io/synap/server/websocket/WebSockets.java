@@ -44,7 +44,7 @@ public final class WebSockets implements LiveTransport {
     private final WebSocketSettings settings;
     private final BufferBudget budget;
     /** The first is the default. */
-    private final List<FrameCodec> codecs = List.of(new JsonCodec(), new ProtoCodec());
+    private final List<FrameCodec> codecs;
 
     private final Set<WebSocketConnection> connections = new LinkedHashSet<>();
     private final ArrayDeque<WebSocketConnection> touched = new ArrayDeque<>();
@@ -58,6 +58,7 @@ public final class WebSockets implements LiveTransport {
     /** @param budget limits the buffers of the connections of all event loops */
     public WebSockets(Loop loop, WebSocketSettings settings, BufferBudget budget, WebSocketMetrics metrics) {
         this.loop = loop;
+        this.codecs = List.of(new JsonCodec(isMember()), new ProtoCodec());
         this.metrics = metrics;
         this.settings = settings;
         this.budget = budget;

@@ -71,7 +71,7 @@ public final class TestServer {
                 clock,
                 rules,
                 tracing,
-                (config, group, storage, copies, telemetry, ports, restart) -> {
+                (config, group, storage, copies, telemetry, ports, restart, features) -> {
                     AgreedLog log = Objects.requireNonNull(storage.agreed());
                     Node node = storage.node();
                     // As a member does, see Membership.

@@ -35,6 +35,9 @@ public final class KeysOfGroups {
     private static final int FLUSH_BYTES = Slots.SHARDS * 512;
     private static final int STEP_KEYS = 64;
 
+    /** For one page. A client that may see few keys would otherwise hold up the other clients. */
+    private static final int ROUNDS_MAX = 32;
+
     // Where a group ends one answer to a scan.
     private static final int ANSWER_BYTES = 1 << 20;
     private static final int ANSWER_VISITS = 500_000;
@@ -116,7 +119,7 @@ public final class KeysOfGroups {
         });
     }
 
-    /** As a {@link KeyScan} that only its limit ends early. */
+    /** As a {@link KeyScan}. With the largest limit it returns all keys. */
     static CompletionStage<Page> scan(
             Access access, AllowedNames allowed, KeyFilter filter, @Nullable String cursor, int limit) {
         int first = KeyCursor.shardOf(KeyCursor.parse(access, cursor));
@@ -124,7 +127,11 @@ public final class KeysOfGroups {
         return access.groups().gathering().start(shards -> {
             GatheredNames found = new GatheredNames();
             NativeText text = new NativeText();
+            int rounds = 0;
             for (Step from = start; from.shard() < Slots.SHARDS; ) {
+                if (limit < Integer.MAX_VALUE && rounds++ == ROUNDS_MAX) {
+                    return new Page(found.list(), from.cursor());
+                }
                 List<Step> steps =
                         steps(shards, filter, from, limit - found.list().size());
                 for (Step step : steps) {
