@@ -17,7 +17,7 @@ public final class ShardAwayException extends SynapException {
         return shard;
     }
 
-    /** For a shard that is on its way, or that has left since something has begun to use it. */
+    /** For a shard that is on its way, or that has left since something has started to use it. */
     public static ShardAwayException moving(int shard) {
         return new ShardAwayException(shard, ErrorCode.SHARD_MOVING, ErrorCode.SHARD_MOVING.message());
     }

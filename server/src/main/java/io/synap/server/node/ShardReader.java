@@ -33,7 +33,7 @@ public abstract sealed class ShardReader permits Access {
     /** Whether the present command has changed something that must not be changed twice. */
     boolean hasChanged;
 
-    /** The shards that it has asked for in vain. */
+    /** The shards that it has asked for without success. */
     private long refused;
 
     /** See {@link #bar}. */
@@ -136,7 +136,7 @@ public abstract sealed class ShardReader permits Access {
         barred = shards;
     }
 
-    /** The shards that the present command has asked for in vain; bit i is shard i. */
+    /** The shards that the present command has asked for without success; bit i is shard i. */
     public long refusedShards() {
         return refused;
     }

@@ -21,6 +21,7 @@ final class GroupOutbox {
     static final long BYTES_MAX = 32L << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupOutbox.class);
+    private static final int MESSAGES_MAX = 500_000;
     private static final int BATCH_BYTES = 512 << 10;
     private static final int BATCH_MESSAGES_MAX = 4_096;
 
@@ -32,7 +33,7 @@ final class GroupOutbox {
     private final PubSub hub;
     private final GroupQuestions questions;
     private final int group;
-    private final BlockingQueue<Forwarded> waiting = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Forwarded> waiting = new LinkedBlockingQueue<>(MESSAGES_MAX);
     private final AtomicLong bytes = new AtomicLong();
 
     /** With the number of a batch, it lets the receiver ignore one that is repeated or late. */
@@ -51,9 +52,8 @@ final class GroupOutbox {
     void offer(Forwarded message) {
         int size = message.message().size();
         long before = bytes.getAndAdd(size);
-        if (before == 0 || before + size <= BYTES_MAX) {
-            waiting.add(message);
-        } else {
+        boolean fits = before == 0 || before + size <= BYTES_MAX;
+        if (!fits || !waiting.offer(message)) {
             bytes.addAndGet(-size);
             hub.dropped(DropReason.OTHER_GROUP, 1);
         }

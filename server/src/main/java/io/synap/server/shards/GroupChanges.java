@@ -148,7 +148,7 @@ final class GroupChanges {
         ensureWithout(removed, false);
         var _ = change(present -> present.without(removed));
         try {
-            // A move to it can have begun until all others knew that.
+            // A move to it can have started until all others knew that.
             ensureWithout(removed, true);
         } catch (IOException used) {
             var _ = change(present ->

@@ -84,7 +84,7 @@ public final class GroupQuestions implements Gathering {
             new ArrayBlockingQueue<>(JOBS_WAITING_MAX),
             Thread.ofPlatform().name("synap-gather-", 0).daemon().factory());
 
-    /** The groups that were last told something in vain. */
+    /** The groups that were last told something without success. */
     private final Set<Integer> silent = ConcurrentHashMap.newKeySet();
 
     /** By the number of the group. */

@@ -16,7 +16,7 @@ final class LinkEnd {
 
     private final WebSocketConnection connection;
 
-    /** Those whose requests have not begun. */
+    /** Those whose requests have not started. */
     private final ArrayDeque<Ticket> tickets = new ArrayDeque<>(2);
 
     /** The numbers of the tickets that have opened subscriptions, by their names. */

@@ -107,7 +107,7 @@ final class OtherGroups {
 
     private final Map<Integer, GroupLink> links = new HashMap<>();
 
-    /** Groups for which a request has waited in vain. Further ones fail at once, so that they do not hold up the connection. */
+    /** Groups for which a request has waited without success. Further ones fail at once, so that they do not hold up the connection. */
     private final Set<Integer> leaderless = new HashSet<>();
 
     /** The subscription that the present command has asked for. */

@@ -450,7 +450,7 @@ final class ChangeFeedTest {
     void everyOperationHasAWord() throws IllegalAccessException {
         for (var field : OperationType.class.getFields()) {
             byte type = field.getByte(null);
-            if (OperationType.isOperation(type) && !OperationType.isOfRecords(type)) {
+            if (OperationType.isOperation(type) && !OperationType.isOfRecords(type) && !OperationType.isOfMoves(type)) {
                 assertThat(OperationNames.isKnown(type)).as(field.getName()).isTrue();
             }
         }

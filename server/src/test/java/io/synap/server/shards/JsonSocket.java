@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** A WebSocket with JSON messages, as a web page has it. It reads only when the test does. Its end is the message {@code {closed: code}}. */
 final class JsonSocket implements WebSocket.Listener, AutoCloseable {
 
-    private final BlockingQueue<String> messages = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> messages = new LinkedBlockingQueue<>(100_000);
     private final StringBuilder parts = new StringBuilder();
     private final WebSocket socket;
 

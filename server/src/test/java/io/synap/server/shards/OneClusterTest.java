@@ -222,7 +222,7 @@ class OneClusterTest {
 
     @Test
     void queueGroupGetsEachMessageOnceInTheCluster() throws InterruptedException {
-        BlockingQueue<String> received = new LinkedBlockingQueue<>();
+        BlockingQueue<String> received = new LinkedBlockingQueue<>(100_000);
         try (SynapClient first = client(1);
                 SynapClient second = client(2);
                 Listening _ = work(second, 2, received)) {
