@@ -182,6 +182,8 @@ final class ClusterProcesses implements AutoCloseable {
             Path file = files.filter(each -> each.getFileName().toString().startsWith(prefix))
                     .filter(each -> !each.toString().contains("damaged-")
                             && !each.toString().contains("replaced"))
+                    // The first segment of a member that has copied the data can be almost empty.
+                    .filter(each -> each.toFile().length() > at)
                     .min(Comparator.naturalOrder())
                     .orElseThrow();
             try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
