@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +28,9 @@ final class OtherMembers implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OtherMembers.class);
     /** Clocks of machines differ by less than a millisecond after this time. */
     private static final long INTERVAL_SECONDS = 10;
+
+    private static final long STARTING_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
+    private static final long AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final Group group;
     private final Node node;
@@ -93,11 +97,23 @@ final class OtherMembers implements AutoCloseable {
      * @throws IOException if it does not know the time of the cluster, and the others do not answer
      */
     synchronized void lead() throws IOException {
-        FirstTime.learn(
-                node.time(),
-                group.others(leadership.self()),
-                other -> group.ask(other.name()).time());
+        FirstTime.learn(node.time(), group.others(leadership.self()), this::askTime);
         node.time().lead(node.engine().time());
+    }
+
+    /** A member that has just started votes a moment before it answers. */
+    private ClusterTime askTime(Member other) throws IOException {
+        long deadline = System.nanoTime() + STARTING_NANOS_MAX;
+        while (true) {
+            try {
+                return group.ask(other.name()).time();
+            } catch (IOException notYet) {
+                if (System.nanoTime() - deadline > 0 || closing.getCount() == 0) {
+                    throw notYet;
+                }
+                LockSupport.parkNanos(AGAIN_NANOS);
+            }
+        }
     }
 
     /** Commands that the leader accepts are executed by all, whatever their limits are. Another leader could refuse them. */
