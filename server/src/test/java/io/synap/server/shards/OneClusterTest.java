@@ -295,6 +295,8 @@ class OneClusterTest {
         assertThat(get(1, "/queues")).startsWith("401");
         assertThat(get(2, "/queues")).startsWith("401");
         groups.authorize(ADMIN);
+        // Group 2 ends all connections when it gets its first user, also those over which group 1 passes on requests.
+        Eventually.until(() -> get(1, "/kv/%7Bfar%7Dabsent").startsWith("404"));
         command(1, "queue.create", "{'queue':'{far}1'}");
         command(1, "queue.create", "{'queue':'{far}2'}");
         String limited = "'permissions':[{'resource':'queue:{far}1','actions':['read']}]";
