@@ -222,17 +222,21 @@ final class AgreedState extends BaseStateMachine {
         group.has(ProtoUtils.toRaftPeers(members.getPeersList()));
     }
 
-    static IOException removed() {
-        return new IOException(
-                "this server was removed from the cluster; to let it join again, start it with an empty folder"
-                        + " (--data)");
+    /** The others do not count this server as a member any more. */
+    static final class RemovedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        RemovedException() {
+            super("this server was removed from the cluster; to let it join again, start it with an empty folder"
+                    + " (--data)");
+        }
     }
 
     /** Called when the others do not count this server as a member any more. */
     @Override
     public void notifyServerShutdown(RoleInfoProto role, boolean allServer) {
         if (!allServer) {
-            office.failed(removed());
+            office.failed(new RemovedException());
         }
     }
 

@@ -178,7 +178,7 @@ final class Attendance implements Closeable {
             return;
         }
         if (reception.isRemoved()) {
-            throw AgreedState.removed();
+            throw new AgreedState.RemovedException();
         }
         if (stopped) {
             throw new IOException("this member has stopped to take part in the cluster");

@@ -362,9 +362,8 @@ public final class Group {
         try {
             propose(next, present);
         } catch (IOException refused) {
-            // A leader of Ratis can go on sending to a member that was removed while it failed. After an attempt to add
-            // that
-            // member again, it refuses every change in this way for as long as it leads.
+            // A leader of Ratis can go on sending to a member that was removed while it failed. After an attempt
+            // to add that member again, it refuses every change in this way for as long as it leads.
             if (String.valueOf(refused.getMessage()).startsWith(IllegalStateException.class.getName())) {
                 LOG.warn(
                         "{} cannot change the members any more, so another member has to lead",

@@ -43,7 +43,7 @@ final class Reception implements Office {
 
     @Override
     public void failed(Throwable reason) {
-        if (reason.toString().equals(AgreedState.removed().toString())) {
+        if (reason instanceof AgreedState.RemovedException) {
             removed = true;
         } else {
             office.failed(reason);

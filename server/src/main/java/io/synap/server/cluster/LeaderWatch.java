@@ -44,8 +44,7 @@ final class LeaderWatch implements Closeable {
     private record Goal(View view, long nanos) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
-    /** How old the data can be that is shown to clients that accept older data. */
-    private static final long AGE_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
+    private static final long AGE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(Leadership.AGE_MILLIS_MAX);
     /** Longer than the leader remembers that a spare runs, so that one can start again at another address. */
     private static final long NAME_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 

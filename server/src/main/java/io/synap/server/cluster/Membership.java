@@ -65,8 +65,6 @@ public final class Membership implements AutoCloseable {
     private static final long ASK_AGAIN_MILLIS = 100;
     private static final int ASK_PAUSES_MAX = 20;
     private static final long AGREE_MILLIS_MAX = 1_000;
-    /** How old the data can be that a member shows to clients that accept older data. */
-    private static final long AGE_MILLIS_MAX = 3_000;
 
     private static final long STOP_MILLIS_MAX = 5_000;
     private static final long SUCCESSOR_MILLIS_MAX = 2_000;
@@ -124,7 +122,7 @@ public final class Membership implements AutoCloseable {
                 this::standing);
         // The time of this member is the leader's once that has said where it is. It sends a check every second.
         leadership.heardBy(() -> leadership.leader() != null
-                && node.time().now() - log.time() < AGE_MILLIS_MAX
+                && node.time().now() - log.time() < Leadership.AGE_MILLIS_MAX
                 && !comparison.hasFailed());
         comparison.start();
         Thread.ofVirtual()

@@ -99,7 +99,6 @@ final class ServerCatalogue {
                 admin("SHUTDOWN", -1, "Stops the server.", NOSCRIPT, LOADING, STALE));
     }
 
-    /** What the Redis protocol does not have, or has as a subcommand. */
     private static List<CommandSpec> cluster() {
         return List.of(
                 named(Permission.READ, "cluster.status", "Returns the leader and the members of the cluster.")
@@ -134,6 +133,7 @@ final class ServerCatalogue {
                         .answers("shards:integer"));
     }
 
+    /** What the Redis protocol does not have, or has as a subcommand. */
     private static List<CommandSpec> routes() {
         return List.of(
                 named(Permission.READ, "info", "Returns information about the server.")

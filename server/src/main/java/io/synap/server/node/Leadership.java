@@ -39,6 +39,9 @@ public final class Leadership {
     /** How long a request waits for a leader. An election takes two to three seconds. */
     public static final long WAIT_MILLIS_MAX = 10_000;
 
+    /** How old the data can be that a member or a spare shows to clients that accept older data. */
+    public static final long AGE_MILLIS_MAX = 3_000;
+
     /** The pause between two looks for a leader. */
     public static final int LOOK_MILLIS = 25;
 

@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -101,24 +100,18 @@ public final class LeaderRoute {
     }
 
     /**
-     * Looks for the leader of another group, for as long as a request may wait.
+     * Looks for the leader of the group that serves a shard, for as long as a request may wait.
      *
-     * @param group tells which one it is by now, such as the one that serves a shard; 0 while the request has to wait
      * @param request is executed here if that is the own group
      */
-    public void find(IntSupplier group, Request request) {
-        look(group, request, deadline());
-    }
-
-    /** As {@link #find(IntSupplier, Request)}, for the group that serves a shard. */
     public void find(int shard, Request request) {
-        find(() -> node.groups().server(shard), request);
+        look(shard, request, deadline());
     }
 
-    private void look(IntSupplier group, Request request, long deadline) {
-        int number = group.getAsInt();
+    private void look(int shard, Request request, long deadline) {
+        int number = node.groups().server(shard);
         Server leader = node.groups().leader(number);
-        Runnable again = () -> vertx.setTimer(Leadership.LOOK_MILLIS, timer -> look(group, request, deadline));
+        Runnable again = () -> vertx.setTimer(Leadership.LOOK_MILLIS, timer -> look(shard, request, deadline));
         decide(request, number == node.groups().self(), leader, again, deadline);
     }
 

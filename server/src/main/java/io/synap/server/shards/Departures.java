@@ -87,7 +87,7 @@ final class Departures {
             return null;
         }
         Attempt last = attempt;
-        // Who has asked for a move that has failed meanwhile is told why.
+        // A repeated request gets the result of the move that is running, or the error of the one that failed.
         if (last != null
                 && last.shard() == shard
                 && last.to() == to

@@ -4,7 +4,6 @@ import io.synap.replication.consensus.Group;
 import io.synap.replication.consensus.GroupLink;
 import io.synap.replication.consensus.Member;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -61,7 +60,7 @@ public final class GroupClient implements Closeable {
      * @throws IOException a {@link RefusedException}, or another one if the outcome is not known
      */
     public DataInputStream ask(String kind, Body body) throws IOException {
-        byte[] question = bytes(out -> {
+        byte[] question = Wire.bytes(out -> {
             GroupList known = list.get();
             out.writeUTF(known.cluster());
             out.writeInt(known.self());
@@ -80,12 +79,6 @@ public final class GroupClient implements Closeable {
             close();
             throw failed;
         }
-    }
-
-    static byte[] bytes(Body body) throws IOException {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        body.writeTo(new DataOutputStream(bytes));
-        return bytes.toByteArray();
     }
 
     static DataInputStream input(ByteBuffer buffer) {

@@ -91,19 +91,14 @@ public final class GroupOffice implements AutoCloseable {
         this.changes = new GroupChanges(clients, writer);
         this.features = new GroupQuestions(clients, writer, threads, handlers::put);
         node.groups().gathering(features);
-        on(GroupState.QUESTION, question -> this::describe);
-        on(Arrivals.BEGIN, arrivals::begin);
-        on(Arrivals.PIECE, arrivals::piece);
-        on(Arrivals.TAKE_OVER, arrivals::takeOver);
-        on(Departures.MOVE, departures::move);
-        on(GroupChanges.ADD, changes::add);
-        on(GroupChanges.JOIN, changes::join);
-        on(GroupChanges.REMOVE, changes::remove);
-    }
-
-    /** Sets who answers one kind of question. */
-    public void on(String kind, Handler handler) {
-        handlers.put(kind, handler);
+        handlers.put(GroupState.QUESTION, question -> this::describe);
+        handlers.put(Arrivals.BEGIN, arrivals::begin);
+        handlers.put(Arrivals.PIECE, arrivals::piece);
+        handlers.put(Arrivals.TAKE_OVER, arrivals::takeOver);
+        handlers.put(Departures.MOVE, departures::move);
+        handlers.put(GroupChanges.ADD, changes::add);
+        handlers.put(GroupChanges.JOIN, changes::join);
+        handlers.put(GroupChanges.REMOVE, changes::remove);
     }
 
     /** For the features of the server. */
@@ -114,10 +109,6 @@ public final class GroupOffice implements AutoCloseable {
     /** Sets what a group has to meet that is added. */
     public void require(JoinTerms terms) {
         changes.require(terms);
-    }
-
-    public GroupClients clients() {
-        return clients;
     }
 
     public void start() {
@@ -217,7 +208,7 @@ public final class GroupOffice implements AutoCloseable {
         try {
             Body answer = handler(in.readUTF(), in.readInt(), in.readInt(), in.readUTF())
                     .answer(in);
-            return GroupClient.bytes(out -> {
+            return Wire.bytes(out -> {
                 out.writeByte(GroupClient.ANSWERED);
                 answer.writeTo(out);
             });
@@ -259,7 +250,7 @@ public final class GroupOffice implements AutoCloseable {
 
     private static byte[] failure(int status, Exception reason) {
         try {
-            return GroupClient.bytes(out -> {
+            return Wire.bytes(out -> {
                 out.writeByte(status);
                 out.writeUTF(String.valueOf(reason.getMessage()));
             });

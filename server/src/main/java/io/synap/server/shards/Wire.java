@@ -1,6 +1,7 @@
 package io.synap.server.shards;
 
 import io.synap.server.shards.GroupClient.Body;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -13,7 +14,9 @@ public final class Wire {
     private Wire() {}
 
     public static byte[] bytes(Body body) throws IOException {
-        return GroupClient.bytes(body);
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        body.writeTo(new DataOutputStream(bytes));
+        return bytes.toByteArray();
     }
 
     public static void write(DataOutputStream out, byte[] bytes) throws IOException {

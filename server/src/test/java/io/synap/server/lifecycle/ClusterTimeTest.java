@@ -3,6 +3,7 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.LongClusterSuite;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.node.Role;
 import io.synap.server.process.RespClient;
@@ -21,12 +22,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The members of a cluster have clocks that differ by minutes, and lead one after the other. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
-@EnabledIfSystemProperty(named = "synap.cluster", matches = "all")
+@LongClusterSuite
 class ClusterTimeTest {
     private static final int MEMBERS = 3;
     private static final Duration APART = Duration.ofMinutes(7);

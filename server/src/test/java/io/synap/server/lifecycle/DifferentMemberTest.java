@@ -7,6 +7,7 @@ import io.synap.engine.kv.Entry;
 import io.synap.protocol.Slots;
 import io.synap.protocol.memory.Memory;
 import io.synap.server.Eventually;
+import io.synap.server.LongClusterSuite;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.node.Role;
@@ -32,12 +33,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members whose memory changes behind their back. */
 @Timeout(120)
-@EnabledIfSystemProperty(named = "synap.cluster", matches = "all")
+@LongClusterSuite
 final class DifferentMemberTest {
     private static final List<String> NAMES = List.of("n0", "n1", "n2");
     /** So many that each shard has some. */

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
+import io.synap.server.LongClusterSuite;
 import io.synap.server.tls.TestAuthority;
 import java.io.IOException;
 import java.net.URI;
@@ -22,14 +23,10 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Users, keys and tokens of a cluster, which every member must accept, over connections with TLS. */
-@EnabledIfSystemProperty(
-        named = "synap.cluster",
-        matches = "all",
-        disabledReason = "it takes long; see CONTRIBUTING.md")
+@LongClusterSuite
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterAccountsTest {
     private static final ObjectMapper JSON = new ObjectMapper();

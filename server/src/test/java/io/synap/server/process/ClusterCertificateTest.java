@@ -2,7 +2,7 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.Eventually;
+import io.synap.server.LongClusterSuite;
 import io.synap.server.tls.TestAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,16 +12,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A member that starts with a wrong certificate gets no data, and the administrator is told what to do. */
-@EnabledIfSystemProperty(
-        named = "synap.cluster",
-        matches = "all",
-        disabledReason = "it takes long; see CONTRIBUTING.md")
+@LongClusterSuite
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterCertificateTest {
     private static final int WRONG = 0;
@@ -66,7 +62,7 @@ class ClusterCertificateTest {
 
         members.start(WRONG, List.of(), tls(certificate, authority));
 
-        Eventually.until(() -> members.get(WRONG).log().contains(ADVICE));
+        members.awaitLog(WRONG, ADVICE);
         members.write("b", value);
         assertThat(members.callItself(WRONG, "GET", "a")).isNotEqualTo(value);
 

@@ -2,7 +2,7 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.Eventually;
+import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,14 +10,10 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The time of a cluster when the clock of a member is wrong. */
-@EnabledIfSystemProperty(
-        named = "synap.cluster",
-        matches = "all",
-        disabledReason = "it takes long; see CONTRIBUTING.md")
+@LongClusterSuite
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterClockTest {
     private static final int FAST = 0;
@@ -48,7 +44,7 @@ class ClusterClockTest {
             try (RespClient client = members.connect(FAST, 0)) {
                 assertThat(countdown.verify(client)).isEmpty();
             }
-            Eventually.until(() -> members.get(FAST).log().contains("ahead of that of the cluster"));
+            members.awaitLog(FAST, "ahead of that of the cluster");
         }
     }
 }

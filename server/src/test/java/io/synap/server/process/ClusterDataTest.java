@@ -2,19 +2,16 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster begins with the data of a single server, but only if that is wanted. */
-@EnabledIfSystemProperty(
-        named = "synap.cluster",
-        matches = "all",
-        disabledReason = "it takes long; see CONTRIBUTING.md")
+@LongClusterSuite
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterDataTest {
 

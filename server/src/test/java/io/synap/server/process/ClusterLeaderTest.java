@@ -3,6 +3,7 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
@@ -13,14 +14,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader that cannot write, or that is cut off while clients read. */
-@EnabledIfSystemProperty(
-        named = "synap.cluster",
-        matches = "all",
-        disabledReason = "it takes long; see CONTRIBUTING.md")
+@LongClusterSuite
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterLeaderTest {
     /** Members wait at least so long for their leader before they elect another one. */

@@ -7,6 +7,7 @@ import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.Connections;
 import io.synap.cli.command.TerminalInfo;
 import io.synap.server.Eventually;
+import io.synap.server.LongClusterSuite;
 import io.synap.server.cli.SynapCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -21,17 +22,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 
 /** What an administrator sees and does: the status of a cluster, a planned change of the leader, and other members. */
-@EnabledIfSystemProperty(
-        named = "synap.cluster",
-        matches = "all",
-        disabledReason = "it takes long; see CONTRIBUTING.md")
+@LongClusterSuite
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterMembersTest {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterMembersTest.class);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.SynapClient;
 import io.synap.server.Eventually;
+import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +22,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,10 +29,7 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.JedisCluster;
 
 /** No request of a client with default settings fails while the leader hands over, or while the members restart in turn. */
-@EnabledIfSystemProperty(
-        named = "synap.cluster",
-        matches = "all",
-        disabledReason = "it takes long; see CONTRIBUTING.md")
+@LongClusterSuite
 @Timeout(value = 400, unit = TimeUnit.SECONDS)
 class ClusterPlannedWorkTest {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterPlannedWorkTest.class);

@@ -65,7 +65,7 @@ final class ClusterProcesses implements AutoCloseable {
         return new ClusterProcesses(folder, hosts, freePorts(), settings);
     }
 
-    static List<Integer> freePorts() throws IOException {
+    private static List<Integer> freePorts() throws IOException {
         List<ServerSocket> free = new ArrayList<>();
         for (int i = 0; i < 2 * COUNT_MAX; i++) {
             free.add(new ServerSocket(0));

@@ -3,6 +3,7 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.LongClusterSuite;
 import io.synap.server.tls.TestAuthority;
 import java.io.IOException;
 import java.net.URI;
@@ -26,7 +27,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -36,10 +36,7 @@ import org.yaml.snakeyaml.constructor.SafeConstructor;
  * The clusters that the folder {@code docker} describes, with a process instead of each container. They have the same commands,
  * environment and probes; only addresses and folders differ.
  */
-@EnabledIfSystemProperty(
-        named = "synap.cluster",
-        matches = "all",
-        disabledReason = "it takes long; see CONTRIBUTING.md")
+@LongClusterSuite
 @Timeout(180)
 class DeployedClusterTest {
     private static final Path DOCKER = Path.of("..", "docker");

@@ -10,6 +10,7 @@ import io.synap.client.pubsub.SubscribeOptions;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.server.Eventually;
+import io.synap.server.LongClusterSuite;
 import io.synap.server.process.RespClient;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -38,7 +39,6 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -295,7 +295,8 @@ class OneClusterTest {
         assertThat(get(1, "/queues")).startsWith("401");
         assertThat(get(2, "/queues")).startsWith("401");
         groups.authorize(ADMIN);
-        // Group 2 ends all connections when it gets its first user, also those over which group 1 passes on requests.
+        // A server can close a connection that was used before the first user existed, while it checks a password.
+        // Group 1 passes on requests over such connections.
         Eventually.until(() -> get(1, "/kv/%7Bfar%7Dabsent").startsWith("404"));
         command(1, "queue.create", "{'queue':'{far}1'}");
         command(1, "queue.create", "{'queue':'{far}2'}");
@@ -320,10 +321,7 @@ class OneClusterTest {
 
     @Test
     @Order(Integer.MAX_VALUE - 1)
-    @EnabledIfSystemProperty(
-            named = "synap.cluster",
-            matches = "all",
-            disabledReason = "it takes long; see CONTRIBUTING.md")
+    @LongClusterSuite
     void groupThatLetsEverybodyInServesNobody(@TempDir Path empty) throws IOException {
         groups.authorize(ADMIN);
         groups.stop(2);

@@ -18,6 +18,7 @@ import io.synap.client.wire.Arguments;
 import io.synap.client.wire.WireEvent;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
+import io.synap.server.LongClusterSuite;
 import io.synap.server.value.JsonInput;
 import java.io.IOException;
 import java.net.URI;
@@ -43,16 +44,12 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients with open connections to group 1 use the shards of both groups. Each test has a shard of its own. */
 @Timeout(60)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@EnabledIfSystemProperty(
-        named = "synap.cluster",
-        matches = "all",
-        disabledReason = "it takes long; see CONTRIBUTING.md")
+@LongClusterSuite
 class SocketsAcrossGroupsTest {
 
     private static final String KEY = "the key of the administrator";

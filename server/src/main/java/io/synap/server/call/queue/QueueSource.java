@@ -30,9 +30,6 @@ final class QueueSource {
     private final SettleCalls settle;
     private final CallMetrics.Counter receives;
 
-    /** The most deliveries by the settings of the queue that was last received from. */
-    private int queueMax;
-
     QueueSource(QueueStore store, MessageJson json, SettleCalls settle, CommandRegistry registry) {
         this.store = store;
         this.json = json;
@@ -106,8 +103,6 @@ final class QueueSource {
         store.commands().access().tick();
         store.queue.set(options.queue().toArray());
         store.consumer.set(options.consumer().toArray());
-        // Before, because the shard can leave at any time afterwards.
-        queueMax = store.maxDeliveries(store.queue);
         int received = store.receive(store.queue, store.consumer, messagesMax, options.leaseMillis(), options.noAck());
         if (received > 0) {
             receives.done(
@@ -123,11 +118,11 @@ final class QueueSource {
     void send(QueueSubscription.Options options, Outlet outlet) {
         MessageCopies messages = store.receiver().messages();
         if (options.batch() > 1) {
-            outlet.send(QueueEvent.all(json, messages, queueMax, options.form()));
+            outlet.send(QueueEvent.all(json, messages, store.maxDeliveries(), options.form()));
             return;
         }
         for (int i = 0; i < messages.count(); i++) {
-            outlet.send(QueueEvent.one(json, messages, queueMax, options.form(), i));
+            outlet.send(QueueEvent.one(json, messages, store.maxDeliveries(), options.form(), i));
         }
     }
 

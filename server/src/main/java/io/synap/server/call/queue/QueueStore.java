@@ -29,6 +29,8 @@ final class QueueStore {
     private final QueueReceiver receiver;
     private final QueueCommands commands;
 
+    private int maxDeliveries;
+
     QueueStore(QueueReceiver receiver) {
         this.receiver = receiver;
         this.commands = receiver.commands();
@@ -66,13 +68,15 @@ final class QueueStore {
 
     /** Receives messages, as {@link QueueReceiver#receive} does. */
     int receive(NativeRange from, NativeRange by, int messagesMax, long leaseMillis, boolean noAck) {
+        // Read first, because the shard can leave at any time after the messages were received.
+        maxDeliveries = (int) QueueReport.setting(commands, from, QueueSetting.MAX_DELIVERIES);
         ensureRoom(RECEIVE_LOG_BYTES + (long) by.length());
         return receiver.receive(from, by, messagesMax, leaseMillis, noAck);
     }
 
-    /** The queue's setting for messages that have none. */
-    int maxDeliveries(NativeRange of) {
-        return (int) QueueReport.setting(commands, of, QueueSetting.MAX_DELIVERIES);
+    /** The setting of the queue that was last received from, for messages that have none. */
+    int maxDeliveries() {
+        return maxDeliveries;
     }
 
     QueueReport report() {

@@ -87,8 +87,8 @@ final class QueueSubscription implements LiveSubscription {
         queue = options.queue.toArray();
         shard = Slots.shardOf(queue);
         unacknowledged = access().deliveries().open(queue, outlet.loop(), this::resume, this::checkAt);
-        // Outside the line nothing else would tell it. Its messages stay leased, so the client can still acknowledge
-        // them.
+        // A subscription that is not waiting for messages must also learn that its shard has moved.
+        // Its messages stay leased, so the client can still acknowledge them.
         watch = access().groups()
                 .watches()
                 .add(1L << shard, outlet.loop(), left -> end(ShardAwayException.moving(left)));

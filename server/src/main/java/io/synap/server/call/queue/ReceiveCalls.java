@@ -32,9 +32,6 @@ public final class ReceiveCalls {
 
     private final QueueStore store;
 
-    /** The most deliveries by the settings of the queue that was last received from. */
-    private int queueMax;
-
     private final CallLimits limits;
     private final MessageJson json;
 
@@ -131,8 +128,6 @@ public final class ReceiveCalls {
     }
 
     private int receive(NativeText queue, NativeText consumer, Options options) {
-        // Before, because the shard can leave at any time afterwards.
-        queueMax = store.maxDeliveries(queue);
         return store.receive(queue, consumer, options.messagesMax, options.leaseMillis, options.noAck);
     }
 
@@ -140,14 +135,14 @@ public final class ReceiveCalls {
         MessageCopies messages = store.receiver().messages();
         out.beginObject();
         switch (options.form) {
-            case LIST -> json.receivedAll(out, messages, queueMax, options.payload);
+            case LIST -> json.receivedAll(out, messages, store.maxDeliveries(), options.payload);
             case OBJECT -> {
                 out.name("message");
                 if (messages.count() == 0) {
                     out.nothing();
                 } else {
                     out.beginObject().name("id").text(MessageJson.id(messages.message(0)));
-                    json.received(out, messages, 0, queueMax, options.payload);
+                    json.received(out, messages, 0, store.maxDeliveries(), options.payload);
                     out.endObject();
                 }
             }
@@ -155,7 +150,7 @@ public final class ReceiveCalls {
                 if (messages.count() == 0) {
                     MessageJson.nothing(out);
                 } else {
-                    json.received(out, messages, 0, queueMax, options.payload);
+                    json.received(out, messages, 0, store.maxDeliveries(), options.payload);
                 }
             }
         }

@@ -1,0 +1,16 @@
+package io.synap.server;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+/** Marks a test of a cluster that runs only with {@code -Dsynap.cluster=all}. */
+@Target({ElementType.TYPE, ElementType.METHOD})
+@Retention(RetentionPolicy.RUNTIME)
+@EnabledIfSystemProperty(
+        named = "synap.cluster",
+        matches = "all",
+        disabledReason = "it takes long; see CONTRIBUTING.md")
+public @interface LongClusterSuite {}
