@@ -8,8 +8,9 @@ import picocli.CommandLine.Command;
 @Command(
         name = "bench",
         mixinStandardHelpOptions = true,
-        description = "Benchmarks that compare Synap with Redis, RabbitMQ, NATS and Lettuce on this machine, and the"
-                + " regression guard.",
+        description =
+                "Benchmarks that compare Synap with Redis, RabbitMQ, NATS, etcd and Lettuce on this machine, and the"
+                        + " regression guard.",
         subcommands = {
             KvCommand.class,
             QueueCommand.class,
@@ -18,6 +19,7 @@ import picocli.CommandLine.Command;
             WsCommand.class,
             ClientCommand.class,
             ReplicaCommand.class,
+            ClusterCommand.class,
             CompareCommand.class
         })
 public final class BenchMain {

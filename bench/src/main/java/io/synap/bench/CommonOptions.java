@@ -110,17 +110,18 @@ final class CommonOptions {
 
     /** The Synap server, started with its launcher. */
     ServerSource ours(Children children) {
-        return ours(children, 1);
+        return new SynapSource(children, home(), settings);
     }
 
-    /** @param members how many servers form a cluster; 1 for a single server */
-    ServerSource ours(Children children, int members) {
-        Path home = SynapHome.find()
+    /** Several Synap servers that form a cluster. */
+    ServerSource cluster(Children children, int members) {
+        return new SynapCluster(children, home(), settings, members);
+    }
+
+    private Path home() {
+        return SynapHome.find()
                 .orElseThrow(() -> new ParameterException(
                         spec.commandLine(), "the synap launcher was not found: set SYNAP_HOME to its folder"));
-        return members == 1
-                ? new SynapSource(children, home, settings)
-                : new SynapCluster(children, home, settings, members);
     }
 
     PrintWriter progress() {

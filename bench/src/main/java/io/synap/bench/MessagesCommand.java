@@ -41,24 +41,12 @@ abstract class MessagesCommand implements Callable<Integer> {
     @Option(names = "--seconds", description = "How long one measurement takes (default: 5, quick: 2).")
     private @Nullable Integer seconds;
 
-    @Option(
-            names = "--members",
-            defaultValue = "1",
-            description = "Measure clusters of this many servers instead of single ones: Synap, and RabbitMQ's quorum"
-                    + " queues. Default: ${DEFAULT-VALUE}.")
-    private int members;
-
     /** picocli sets the fields before it calls {@link #call}. */
     @SuppressWarnings("NullAway.Init")
     MessagesCommand() {}
 
     /** A server to measure, and the programs that must be installed. */
     record Peer(Entrant entrant, List<String> programs) {}
-
-    /** How many servers form a cluster; 1 for single servers. */
-    int members() {
-        return members;
-    }
 
     abstract Suite suite();
 
@@ -73,7 +61,7 @@ abstract class MessagesCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         try (Children children = common.children()) {
-            ServerSource source = common.ours(children, members);
+            ServerSource source = common.ours(children);
             List<Entrant> entrants = new ArrayList<>(List.of(ours(source)));
             if (!alone) {
                 entrants.addAll(installed(peers(children)));

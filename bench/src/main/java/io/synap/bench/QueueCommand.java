@@ -51,7 +51,7 @@ final class QueueCommand extends MessagesCommand {
 
     @Override
     List<Peer> peers(Children children) {
-        ServerSource rabbit = new RabbitSource(children, members());
+        ServerSource rabbit = new RabbitSource(children, 1);
         return List.of(
                 new Peer(
                         new Entrant("RabbitMQ quorum", rabbit, new AmqpQueueClient(AmqpQueueClient.Type.QUORUM), true),

@@ -23,9 +23,6 @@ final class FlowRow implements Row {
     private static final int FILL_BATCH = 512;
     /** The time that connections need to warm up. */
     private static final Duration LEAD = Duration.ofMillis(300);
-    /** Warms up the server, because a JIT compiler needs several seconds; the results are ignored. */
-    private static final Duration WARM_UP = Duration.ofSeconds(4);
-
     /**
      * The parameters of a row.
      *
@@ -71,7 +68,8 @@ final class FlowRow implements Row {
                 one.client().create(one.server().port(), one.object(spec.name()));
                 preload(one);
                 stage.say("warming " + one.name());
-                var _ = flow(one, WARM_UP);
+                var _ = flow(
+                        one, stage.warmUp(entrants.get(running.indexOf(one)).source()));
             }
             for (int round = 0; round < stage.settings().rounds(); round++) {
                 for (Entrant.Running one : running) {

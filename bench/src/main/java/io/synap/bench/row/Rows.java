@@ -143,6 +143,36 @@ public final class Rows {
         return byName(List.of(new LagRow(), new ReplicaCostRow(), new FullSyncRow(), new SlowReplicaRow()));
     }
 
+    /** The rows of {@code bench cluster}; the first entrant of each list is Synap. */
+    public static Map<String, Row> cluster(List<Entrant> keys, List<Entrant> queues) {
+        return byName(List.of(
+                new FlowRow(
+                        new FlowRow.Spec(
+                                "cluster",
+                                "set",
+                                Persistence.EVERYSEC,
+                                "SET, one at a time",
+                                "op",
+                                WAITING_PUBLISHERS,
+                                0,
+                                1,
+                                0),
+                        keys),
+                new FlowRow(
+                        new FlowRow.Spec(
+                                "cluster",
+                                "queue",
+                                Persistence.EVERYSEC,
+                                "publish, receive, ack",
+                                "msg",
+                                QUEUE_CONNECTIONS,
+                                QUEUE_CONNECTIONS,
+                                QUEUE_BATCH,
+                                0),
+                        queues),
+                new LeaderKeysRow()));
+    }
+
     private static Map<String, Row> byName(List<Row> rows) {
         Map<String, Row> map = new LinkedHashMap<>();
         rows.forEach(row -> map.put(row.name(), row));

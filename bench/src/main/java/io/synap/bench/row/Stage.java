@@ -20,6 +20,8 @@ import java.util.function.UnaryOperator;
 public final class Stage {
     static final Duration READY_TIMEOUT = Duration.ofMinutes(5);
 
+    private static final Duration QUICK_WARM_UP = Duration.ofSeconds(4);
+
     private final Children children;
     private final ServerSource ours;
     private final Optional<ServerSource> theirs;
@@ -49,6 +51,11 @@ public final class Stage {
 
     ServerSource ours() {
         return ours;
+    }
+
+    /** How long a server gets load whose results are ignored. */
+    Duration warmUp(ServerSource source) {
+        return settings.quick() ? QUICK_WARM_UP : source.warmUp();
     }
 
     /** The source of Synap first, then that of the other server if there is one. */

@@ -61,7 +61,13 @@ final class Targets {
             own("replica.cost.p16.kept", 0.85),
             own("replica.sync.transfer", 100),
             own("replica.sync.stretch", 3),
-            own("replica.slow.growth", 16));
+            own("replica.slow.growth", 16),
+            ratio("cluster.set.etcd.throughput", 4),
+            ratio("cluster.set.confirm.etcd.p99", 1),
+            ratio("cluster.queue.rabbitmq-quorum.throughput", 3),
+            own("cluster.keys.set.single-server.throughput", 100_000),
+            ratio("cluster.keys.get.single-server.throughput", 0.8),
+            ratio("cluster.keys.mixed.single-server.throughput", 0.6));
 
     private Targets() {}
 

@@ -16,6 +16,8 @@ record Greeting(String sent, String expected) {
 
     static final Greeting NATS = new Greeting("", "INFO ");
 
+    static final Greeting HTTP = new Greeting("GET / HTTP/1.0\r\n\r\n", "HTTP/1.");
+
     /** It is enough that the server accepts connections. */
     static final Greeting NONE = new Greeting("", "");
 

@@ -1,6 +1,7 @@
 package io.synap.bench.server;
 
 import java.io.IOException;
+import java.time.Duration;
 
 /** Starts or finds a server to measure. */
 public interface ServerSource {
@@ -15,6 +16,11 @@ public interface ServerSource {
     /** Its name and version for the machine's description; empty for Synap. */
     default String version() throws IOException, InterruptedException {
         return "";
+    }
+
+    /** How long it needs load until its speed is steady, because a JIT compiler needs several seconds. */
+    default Duration warmUp() {
+        return Duration.ofSeconds(4);
     }
 
     /** Starts the server and returns at once; {@link BenchServer#awaitReady} waits for it. */

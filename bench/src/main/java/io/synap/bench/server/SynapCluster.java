@@ -2,21 +2,15 @@ package io.synap.bench.server;
 
 import io.synap.bench.load.RespClient;
 import io.synap.bench.system.Children;
-import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /** Several Synap servers that agree on every write. The load goes to their leader. Thread-safe. */
 public final class SynapCluster implements ServerSource {
-    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-
     private final Children children;
     private final Path home;
     private final List<String> settings;
@@ -51,26 +45,16 @@ public final class SynapCluster implements ServerSource {
             Path folder = Files.createDirectories(options.dataFolder().resolve("n" + i));
             servers.add(new SynapSource(children, home, own).launch(options.in(folder)));
         }
-        BenchServer leader = leader(servers);
-        servers.stream().filter(each -> !each.equals(leader)).forEach(leader::closedWith);
-        return leader;
+        return Leader.among(servers, each -> {
+            try (RespClient client = each.connect()) {
+                return "master".equals(client.info("replication").get("role"));
+            }
+        });
     }
 
-    private static BenchServer leader(List<BenchServer> servers) throws IOException, InterruptedException {
-        for (BenchServer each : servers) {
-            each.awaitReady(START_TIMEOUT);
-        }
-        long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
-        while (System.nanoTime() < deadline) {
-            for (BenchServer each : servers) {
-                try (RespClient client = each.connect()) {
-                    if ("master".equals(client.info("replication").get("role"))) {
-                        return each;
-                    }
-                }
-            }
-            LockSupport.parkNanos(LOOK_NANOS);
-        }
-        throw new MeasurementException("the servers have elected no leader");
+    /** Each member compiles the same code, and they share the cores. */
+    @Override
+    public Duration warmUp() {
+        return Duration.ofSeconds(75);
     }
 }

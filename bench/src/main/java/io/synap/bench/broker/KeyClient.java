@@ -1,0 +1,95 @@
+package io.synap.bench.broker;
+
+import io.synap.bench.load.Requests;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Keys as messages: a publisher sets keys that do not exist yet, one at a time, and nobody takes them. Thread-safe. */
+public abstract class KeyClient implements MessageClient {
+    /** A connection that sets keys. Confined to one thread. */
+    interface Link extends AutoCloseable {
+        /** Returns when the server has confirmed the value. */
+        void set(byte[] key, byte[] value) throws IOException;
+
+        @Override
+        void close() throws IOException;
+    }
+
+    private final AtomicLong keys = new AtomicLong();
+
+    /** SET over the Redis protocol. */
+    public static KeyClient resp() {
+        return new KeyClient() {
+            @Override
+            Link connect(int port) throws IOException {
+                RespLink link = new RespLink(port);
+                return new Link() {
+                    @Override
+                    public void set(byte[] key, byte[] value) throws IOException {
+                        link.request().begin(3).word("SET").word(key).word(value);
+                        link.send();
+                        link.skip();
+                    }
+
+                    @Override
+                    public void close() throws IOException {
+                        link.close();
+                    }
+                };
+            }
+
+            @Override
+            public long held(int port, String name) throws IOException {
+                return RespLink.ask(port, "DBSIZE");
+            }
+        };
+    }
+
+    /** etcd's Put over gRPC. */
+    public static KeyClient etcd() {
+        return new KeyClient() {
+            @Override
+            Link connect(int port) throws IOException {
+                return new EtcdLink(port);
+            }
+
+            @Override
+            public long held(int port, String name) throws IOException {
+                try (EtcdLink link = new EtcdLink(port)) {
+                    return link.count();
+                }
+            }
+        };
+    }
+
+    abstract Link connect(int port) throws IOException;
+
+    @Override
+    public void create(int port, String name) {
+        // Keys need nothing that contains them.
+    }
+
+    @Override
+    public Publisher publisher(int port, String name) throws IOException {
+        Link link = connect(port);
+        byte[] value = RespLink.ascii(new Requests().valueOf(0));
+        return new Publisher() {
+            @Override
+            public void publish(int count) throws IOException {
+                for (int i = 0; i < count; i++) {
+                    link.set(RespLink.ascii(Requests.keyName(keys.getAndIncrement())), value);
+                }
+            }
+
+            @Override
+            public void close() throws IOException {
+                link.close();
+            }
+        };
+    }
+
+    @Override
+    public Taker taker(int port, String name, int batch) {
+        throw new UnsupportedOperationException("keys are only written");
+    }
+}

@@ -1,0 +1,103 @@
+package io.synap.bench.row;
+
+import io.synap.bench.load.ClosedLoop;
+import io.synap.bench.load.OpenLoop;
+import io.synap.bench.load.RedisBenchmark;
+import io.synap.bench.load.TaskWindow;
+import io.synap.bench.load.Window;
+import io.synap.bench.report.Better;
+import io.synap.bench.report.Figure;
+import io.synap.bench.report.RowResult;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.Persistence;
+import io.synap.bench.server.SynapSource;
+import io.synap.bench.system.Usage;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+
+/** Pipelines of SET and GET at the leader of a cluster, compared with a single server. Confined to the measuring thread. */
+final class LeaderKeysRow implements Row {
+    private static final String SINGLE = "single server";
+    private static final int PIPELINE = 16;
+    private static final int WRITES_PER_SECOND = 10_000;
+    private static final int CONNECTIONS = 4;
+
+    /** @param besideWrites whether other clients write meanwhile */
+    private record Work(String id, String title, String operation, long count, boolean besideWrites) {}
+
+    private static final List<Work> WORKS = List.of(
+            new Work("cluster.keys.set", "SET, pipeline 16", "SET", 1_000_000, false),
+            new Work("cluster.keys.get", "GET, pipeline 16", "GET", 3_000_000, false),
+            new Work("cluster.keys.mixed", "GET beside 10,000 SET/s", "GET", 3_000_000, true));
+
+    private final Samples samples = new Samples();
+
+    @Override
+    public String name() {
+        return "keys";
+    }
+
+    @Override
+    public Optional<String> obstacle(Stage stage) {
+        return RedisBenchmark.obstacle();
+    }
+
+    @Override
+    public RowResult.Measured measure(Stage stage) throws IOException, InterruptedException {
+        try (Contestants both = stage.start(Persistence.EVERYSEC)) {
+            for (BenchServer server : both.all()) {
+                ClosedLoop.load(server.port(), 0, RedisBenchmark.KEY_SPACE, CONNECTIONS);
+                Reality.requireLoaded(server, RedisBenchmark.KEY_SPACE);
+            }
+            stage.say("warming " + stage.ours().name());
+            var _ = writes(both.ours()).run(Window.of(stage.warmUp(stage.ours())));
+            // The first round only warms up.
+            for (int round = 0; round <= stage.settings().rounds(); round++) {
+                for (Work work : WORKS) {
+                    run(stage, both.ours(), SynapSource.NAME, work, round == 0 ? new Samples() : samples);
+                    run(stage, both.all().getLast(), SINGLE, work, round == 0 ? new Samples() : samples);
+                }
+            }
+        }
+        List<Figure> figures = new ArrayList<>();
+        for (Work work : WORKS) {
+            figures.addAll(
+                    samples.beside(List.of(SINGLE), work.id() + ".throughput", work.title(), "op/s", Better.HIGHER));
+            figures.addAll(
+                    samples.beside(List.of(SINGLE), work.id() + ".cpu", work.title(), "µs CPU/op", Better.LOWER));
+        }
+        return new RowResult.Measured(name(), figures, List.of());
+    }
+
+    private static void run(Stage stage, BenchServer server, String name, Work work, Samples into) throws IOException {
+        long count = stage.settings().count(work.count());
+        RedisBenchmark driver =
+                new RedisBenchmark(stage.children(), stage.settings().clients());
+        Callable<Double> load = () -> {
+            Usage before = Usage.now(server::cpuMicros);
+            double rate = driver.run(server.port(), work.operation(), PIPELINE, count);
+            into.add(
+                    name,
+                    work.id() + ".cpu",
+                    Usage.now(server::cpuMicros).since(before).serverMicrosEach(count));
+            return rate;
+        };
+        TaskWindow<Double> window = new TaskWindow<>("measuring " + work.title(), load);
+        if (work.besideWrites()) {
+            var _ = writes(server).run(window);
+        } else {
+            window.begin(System.nanoTime());
+        }
+        into.add(name, work.id() + ".throughput", window.result());
+        stage.say(String.format(Locale.ROOT, "%-13s %s: %,.0f/s", name, work.title(), window.result()));
+    }
+
+    private static OpenLoop writes(BenchServer server) {
+        return new OpenLoop(
+                new OpenLoop.Plan(server.port(), WRITES_PER_SECOND, CONNECTIONS, RedisBenchmark.KEY_SPACE, 100));
+    }
+}

@@ -1,0 +1,40 @@
+package io.synap.bench.server;
+
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/** Finds the leader of a cluster that starts. Thread-safe, no state. */
+final class Leader {
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** Asks a server whether it leads. */
+    @FunctionalInterface
+    interface Question {
+        boolean leads(BenchServer server) throws IOException;
+    }
+
+    private Leader() {}
+
+    /** Waits for the leader; the other servers are closed with it. */
+    static BenchServer among(List<BenchServer> servers, Question question) throws IOException, InterruptedException {
+        for (BenchServer each : servers) {
+            each.awaitReady(START_TIMEOUT);
+        }
+        long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
+        while (System.nanoTime() < deadline) {
+            for (BenchServer each : servers) {
+                if (question.leads(each)) {
+                    servers.stream().filter(other -> !other.equals(each)).forEach(each::closedWith);
+                    return each;
+                }
+            }
+            LockSupport.parkNanos(LOOK_NANOS);
+        }
+        throw new MeasurementException("the servers have elected no leader");
+    }
+}
