@@ -58,8 +58,10 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
 
     private static final int OUTSTANDING_APPENDS_MAX = 4;
     private static final String REMOVED = "consensus-removed";
+    private static final String CURRENT = "current";
+
     /** Where Ratis keeps the entry with the last list of members. */
-    private static final String MEMBERS = "current/raft-meta.conf";
+    private static final String MEMBERS = CURRENT + "/raft-meta.conf";
 
     private static final long HAND_OVER_MILLIS_MAX = 1_000;
 
@@ -249,6 +251,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         try (OutputStream out = new AtomicFileOutputStream(file.toFile())) {
             entry.writeTo(out);
         }
+        data.files().syncDirectory(folder(directory, id).resolve(CURRENT));
     }
 
     /** Where a directory has the entries and votes of its cluster. */
@@ -289,6 +292,8 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         properties.set(RaftServerConfigKeys.Rpc.SLOWNESS_TIMEOUT_KEY, "10s");
         // Above the timeout: a busy machine is no reason to give up leading.
         properties.set(RaftServerConfigKeys.SLEEP_DEVIATION_THRESHOLD_KEY, "10s");
+        // By default Ratis stops for good after a pause of a minute, as in a machine that was suspended.
+        properties.set(RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, "3650d");
         // A member that catches up has all of these full of entries, and a heap of 256 MB.
         properties.set(RaftServerConfigKeys.Log.SEGMENT_SIZE_MAX_KEY, "8MB");
         properties.set(RaftServerConfigKeys.Log.PREALLOCATED_SIZE_KEY, "4MB");
@@ -307,6 +312,10 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         properties.setInt(RaftServerConfigKeys.Log.PURGE_GAP_KEY, 1);
         properties.setBoolean(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_ENABLED_KEY, true);
         properties.setLong(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_THRESHOLD_KEY, Long.MAX_VALUE);
+        // Ratis keeps each reply on the heap for this time, and no entry is proposed twice.
+        properties.set(RaftServerConfigKeys.RetryCache.EXPIRY_TIME_KEY, "1s");
+        // AgreedLog has gathered the records of an entry already.
+        properties.set(RaftServerConfigKeys.Log.Appender.WAIT_TIME_MIN_KEY, "0ms");
         return properties;
     }
 

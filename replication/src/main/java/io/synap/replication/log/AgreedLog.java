@@ -64,6 +64,7 @@ public final class AgreedLog implements Journal, Closeable {
     private final long leaseNanosMax;
     private volatile long leaseNanos;
     private final LogFailure failure = new LogFailure();
+    private final EntryPace pace = new EntryPace();
     private final LogInput input;
     private final AgreedEntries entries;
     private final List<SyncListener> listeners = new CopyOnWriteArrayList<>();
@@ -202,10 +203,17 @@ public final class AgreedLog implements Journal, Closeable {
 
     private void propose() {
         while (!closed && !failure.happened() && Thread.currentThread().equals(thread)) {
-            if (!step()) {
+            long delay = pace.delay(waitingBytes(), System.nanoTime());
+            if (delay > 0) {
+                LockSupport.parkNanos(delay);
+            } else if (!step()) {
                 rest();
             }
         }
+    }
+
+    private long waitingBytes() {
+        return input.ring.publishable() - input.ring.consumed();
     }
 
     /**
@@ -227,6 +235,7 @@ public final class AgreedLog implements Journal, Closeable {
         synchronized (underWay) {
             underWay.add(new Proposed(proposed, input.ring.consumed(), System.nanoTime()));
         }
+        pace.proposed(entry.length, System.nanoTime());
         to.propose(entry);
         input.wakeWaiting();
         return true;
@@ -286,6 +295,7 @@ public final class AgreedLog implements Journal, Closeable {
             throw new IllegalStateException("entry " + number + " was agreed on before " + agreedOn.number());
         }
         leaseEndNanos = agreedOn.nanos() + leaseNanos;
+        pace.agreed(agreedOn.end() - safe, waitingBytes(), System.nanoTime());
         safe = agreedOn.end();
         input.wakeTaker();
         tellSafe();

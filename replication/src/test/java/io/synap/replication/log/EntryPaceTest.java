@@ -1,0 +1,63 @@
+package io.synap.replication.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class EntryPaceTest {
+    private static final long MILLI = 1_000_000;
+
+    private final EntryPace pace = new EntryPace();
+
+    @Test
+    void aSingleClientNeverWaits() {
+        assertThat(pace.delay(500, 0)).isZero();
+        pace.proposed(500, 0);
+        pace.agreed(500, 0, MILLI);
+
+        assertThat(pace.delay(100, MILLI)).isZero();
+    }
+
+    @Test
+    void aSmallEntryWaitsForTheOneBeforeUnlessThatIsSlow() {
+        pace.proposed(100, 0);
+
+        assertThat(pace.delay(100, MILLI)).isPositive();
+        assertThat(pace.delay(100, EntryPace.SLOW_NANOS)).isZero();
+    }
+
+    @Test
+    void aLargeEntryAndTheRestOfItsRecordDoNotWait() {
+        pace.proposed(100, 0);
+        assertThat(pace.delay(EntryPace.LARGE_BYTES, 0)).isZero();
+
+        pace.proposed(AgreedLog.ENTRY_BYTES_MAX, 0);
+        assertThat(pace.delay(LogRing.STUB_BYTES, 0)).isZero();
+    }
+
+    @Test
+    void anEntryWaitsUntilTheClientsOfTheOneBeforeAreBack() {
+        pace.proposed(300, 0);
+        pace.agreed(300, 200, MILLI);
+
+        assertThat(pace.delay(400, MILLI)).isPositive();
+        assertThat(pace.delay(500, MILLI)).isZero();
+    }
+
+    @Test
+    void anEntryWaitsForClientsAtMostAsLongAsTheOneBeforeTook() {
+        pace.proposed(300, 0);
+        pace.agreed(300, 200, MILLI);
+
+        assertThat(pace.delay(200, 2 * MILLI - 1)).isPositive();
+        assertThat(pace.delay(200, 2 * MILLI)).isZero();
+    }
+
+    @Test
+    void aSlowEntryDoesNotProlongTheWaitForClients() {
+        pace.proposed(300, 0);
+        pace.agreed(300, 200, 900 * MILLI);
+
+        assertThat(pace.delay(200, 900 * MILLI + EntryPace.GATHER_NANOS_MAX)).isZero();
+    }
+}
