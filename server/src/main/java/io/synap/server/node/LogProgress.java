@@ -1,5 +1,7 @@
 package io.synap.server.node;
 
+import io.synap.engine.kv.Entry;
+import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.Journal;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,18 @@ final class LogProgress {
         if (gated) {
             awaited = Math.max(awaited, node.appendedPosition(shard));
         }
+    }
+
+    /** The results depend on one entry of a shard, or on its absence (0). One that a cluster has agreed on needs no wait. */
+    void observe(int shard, long entry) {
+        if (gated && (entry == 0 || !isAgreed(shard, Entry.version(entry)))) {
+            observe(shard);
+        }
+    }
+
+    private boolean isAgreed(int shard, long sequence) {
+        SequenceVector agreed = log == null ? null : log.sequences();
+        return agreed != null && sequence <= agreed.get(shard);
     }
 
     /** The log position that notifications of a shard must wait for; 0 for none. */

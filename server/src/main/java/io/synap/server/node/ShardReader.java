@@ -77,9 +77,13 @@ public abstract sealed class ShardReader permits Access {
      * @throws ShardAwayException if this node does not serve it; then no shard is locked
      */
     public Shard open(long name, int length) {
+        return opened(lockNamed(name, length));
+    }
+
+    private Shard lockNamed(long name, int length) {
         int index = Slots.shardOf(name, length);
         used |= 1L << index;
-        return opened(lockServed(index));
+        return lockServed(index);
     }
 
     /** Locks a shard if this node serves it. The check comes first too, because a shard that arrives can be locked for long. */
@@ -197,9 +201,16 @@ public abstract sealed class ShardReader permits Access {
         }
     }
 
-    /** Finds an entry, 0 if it is absent, and keeps its shard locked. {@link #close} must follow. */
+    /**
+     * Finds an entry, 0 if it is absent, and keeps its shard locked. {@link #close} must follow. If it is found, the results may show
+     * nothing else of the shard.
+     */
     public long openEntry(long key, int keyLength) {
-        return open(key, keyLength).find(key, keyLength, now);
+        Shard shard = lockNamed(key, keyLength);
+        open = shard;
+        long entry = shard.find(key, keyLength, now);
+        progress.observe(shard.index(), entry);
+        return entry;
     }
 
     /** As {@link #openEntry}, without an effect on the key's access statistics. */

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.LateMajority;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -94,6 +96,47 @@ class AgreedRepliesTest {
             }
         }
         assertThat(tooEarly).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"SET {a}key 2", "APPEND {a}key 2", "EXPIRE {a}key 100", "DEL {a}key", "RENAME {a}key {a}other"})
+    void aReadOfAKeyWaitsForItsOwnChange(String change) throws IOException {
+        try (RespTestServer server = RespTestServer.ofMajority()) {
+            assertThat(isReadAtOnce(server, change)).isFalse();
+        }
+    }
+
+    @Test
+    void aReadOfAKeyDoesNotWaitForOtherKeysOfItsShard() throws IOException {
+        try (RespTestServer server = RespTestServer.ofMajority()) {
+            // On a slow machine the lease can end before the read, which then waits for a proof.
+            assertThat(IntStream.range(0, 20).anyMatch(attempt -> isReadAtOnce(server, "SET {a}other 2")))
+                    .isTrue();
+        }
+    }
+
+    /** Whether a key that was agreed on is read while the majority does not agree on a later command. */
+    private static boolean isReadAtOnce(RespTestServer server, String command) {
+        try (RawConnection writer = new RawConnection(server.port());
+                RawConnection reader = new RawConnection(server.port())) {
+            writer.call("FLUSHALL");
+            writer.call("SET", "{a}key", "1");
+            long keys = command.startsWith("DEL") ? 0 : command.startsWith("SET {a}other") ? 2 : 1;
+            server.majority().hold();
+            try {
+                writer.send(command + "\r\n");
+                execute(server, writer, "written", keys + 1);
+                reader.send("GET {a}key\r\n");
+                execute(server, writer, "read", keys + 2);
+                execute(server, writer, "answered", keys + 3);
+                return reader.hasReply();
+            } finally {
+                server.majority().release();
+            }
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
     }
 
     /** Waits until a connection has executed everything that was sent, by a key that it adds at the end. */
