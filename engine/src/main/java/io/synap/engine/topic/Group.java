@@ -305,6 +305,10 @@ final class Group extends ImageUnit implements Named {
         return source == kind && names.contains(sourceName);
     }
 
+    Bytes sourceName() {
+        return sourceName;
+    }
+
     long digest(long from) {
         var _ = number();
         long digest = Digests.mix(Digests.mix(from, name), sourceName.toArray());

@@ -27,6 +27,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,14 +82,28 @@ public final class TopicSpace implements Family {
      * At most this many names of topics that follow a name, in the unsigned order of names; null starts with the first.
      */
     public List<Bytes> topicNames(byte @Nullable [] after, int most) {
-        return first(topics.after(after), most);
+        return topicNames(after, most, name -> true);
+    }
+
+    /** As {@link #topicNames(byte[], int)}, of those whose name is accepted. */
+    public List<Bytes> topicNames(byte @Nullable [] after, int most, Predicate<byte[]> accepted) {
+        return first(topics.after(after), most, topic -> accepted.test(topic.name()));
     }
 
     /**
      * At most this many names of groups that follow a name, in the unsigned order of names; null starts with the first.
      */
     public List<Bytes> groupNames(byte @Nullable [] after, int most) {
-        return first(groups.after(after), most);
+        return groupNames(after, most, name -> true);
+    }
+
+    /** As {@link #groupNames(byte[], int)}, of those whose name is accepted, and that of their topic or room too. */
+    public List<Bytes> groupNames(byte @Nullable [] after, int most, Predicate<byte[]> accepted) {
+        return first(
+                groups.after(after),
+                most,
+                group -> accepted.test(group.name())
+                        && accepted.test(group.sourceName().toArray()));
     }
 
     /** The names of groups that read one of these topics or rooms, in the unsigned order of names. */
@@ -102,13 +117,15 @@ public final class TopicSpace implements Family {
         return readers;
     }
 
-    private static List<Bytes> first(Iterable<? extends Named> all, int most) {
+    private static <T extends Named> List<Bytes> first(Iterable<T> all, int most, Predicate<T> wanted) {
         List<Bytes> names = new ArrayList<>();
-        for (Named each : all) {
+        for (T each : all) {
             if (names.size() == most) {
                 break;
             }
-            names.add(Bytes.of(each.name()));
+            if (wanted.test(each)) {
+                names.add(Bytes.of(each.name()));
+            }
         }
         return names;
     }

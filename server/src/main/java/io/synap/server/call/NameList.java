@@ -126,6 +126,21 @@ public record NameList(String kind, Names names, Description description) {
         }
     }
 
+    /** A page that ends with a name that the client may see, see {@link AllowedNames#filter}. */
+    private Page fill(Gathering.Shards shards, AllowedNames allowed, @Nullable Bytes after, int limit)
+            throws IOException, InterruptedException {
+        List<Item> items = new ArrayList<>();
+        Bytes from = after;
+        do {
+            Page part = gather(shards, allowed, from, allowed.isAll() ? limit : Math.max(limit, STEP_NAMES));
+            items.addAll(part.items());
+            from = part.last();
+        } while (from != null && items.size() < limit);
+        return items.size() < limit
+                ? new Page(items, null)
+                : new Page(items.subList(0, limit), items.get(limit - 1).name());
+    }
+
     private Page gather(Gathering.Shards shards, AllowedNames allowed, @Nullable Bytes after, int limit)
             throws IOException, InterruptedException {
         byte[] question = Wire.bytes(out -> {
@@ -156,7 +171,7 @@ public record NameList(String kind, Names names, Description description) {
 
     private CompletionStage<Page> start(CommandCall call, Access access, @Nullable Bytes after, int limit) {
         AllowedNames allowed = call.allowed();
-        return access.groups().gathering().start(shards -> gather(shards, allowed, after, limit));
+        return access.groups().gathering().start(shards -> fill(shards, allowed, after, limit));
     }
 
     /** Answers with a {@link ListPage} of the descriptions. */

@@ -4,6 +4,8 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.server.security.Permission;
 import io.synap.server.security.Rights;
+import io.synap.server.value.NativeText;
+import java.util.function.Predicate;
 
 /**
  * The names that a client may use in a command. Every handler checks a name when it reads it, and leaves out others from
@@ -44,6 +46,18 @@ public final class AllowedNames {
     /** Whether it contains a name in native memory. */
     public boolean contains(long name, int length) {
         return all || command.allows(rights, name, length);
+    }
+
+    /**
+     * Selects the names of a list, for one thread. A list is filtered before it is cut into pages, because a cursor shows the last name
+     * of its page.
+     */
+    public Predicate<byte[]> filter() {
+        if (all) {
+            return name -> true;
+        }
+        NativeText text = new NativeText();
+        return name -> contains(text.set(name));
     }
 
     /** @throws SynapException NO_PERMISSION, with the missing permission, if it does not contain the name */

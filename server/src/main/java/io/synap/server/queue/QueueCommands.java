@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -377,16 +378,24 @@ public final class QueueCommands {
 
     /** The names of the queues after a name, or of the first queues for null, in the order of their unsigned bytes. */
     public List<byte[]> names(byte @Nullable [] after, int countMax) {
+        return names(after, countMax, name -> true);
+    }
+
+    /** As {@link #names(byte[], int)}, of those that are accepted. */
+    public List<byte[]> names(byte @Nullable [] after, int countMax, Predicate<byte[]> accepted) {
         List<byte[]> names = new ArrayList<>();
         for (int index = 0; index < Slots.SHARDS; index++) {
             Shard opened = access.openAt(index);
             try {
                 int taken = 0;
                 for (Queue queue : opened.queues().after(after)) {
-                    if (taken++ == countMax) {
+                    if (taken == countMax) {
                         break;
                     }
-                    names.add(queue.name());
+                    if (accepted.test(queue.name())) {
+                        names.add(queue.name());
+                        taken++;
+                    }
                 }
             } finally {
                 access.close();

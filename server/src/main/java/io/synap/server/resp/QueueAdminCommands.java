@@ -5,7 +5,6 @@ import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.server.queue.QueueCursor;
 import io.synap.server.queue.QueueReport;
-import io.synap.server.value.NativeText;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -88,15 +87,11 @@ final class QueueAdminCommands {
                 throw Call.syntax();
             }
         }
-        List<byte[]> names = call.queues().names(after, count);
+        List<byte[]> names = call.queues().names(after, count, call.allowed().filter());
         call.reply().array(2);
         call.reply().bulk(Objects.requireNonNullElse(QueueCursor.next(names, count), QueueCursor.START));
-        NativeText text = new NativeText();
-        List<byte[]> shown = names.stream()
-                .filter(name -> call.allowed().contains(text.set(name)))
-                .toList();
-        call.reply().array(shown.size());
-        shown.forEach(call.reply()::bulk);
+        call.reply().array(names.size());
+        names.forEach(call.reply()::bulk);
     }
 
     /** Reads the number of elements of a page. */

@@ -13,6 +13,7 @@ import io.synap.server.limit.Limit;
 import io.synap.server.node.Access;
 import io.synap.server.node.OperationBatch;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -196,8 +197,13 @@ public final class ExclusiveGroups {
 
     /** The next names of groups after a name, or the first ones for null, in unsigned byte order. */
     public List<Bytes> names(@Nullable Bytes after, int most) {
+        return names(after, most, name -> true);
+    }
+
+    /** As {@link #names(Bytes, int)}, of those whose name is accepted, and that of their topic or room too. */
+    public List<Bytes> names(@Nullable Bytes after, int most, Predicate<byte[]> accepted) {
         byte[] last = after == null ? null : after.toArray();
-        return shards.names(shard -> shard.topics().groupNames(last, most), most);
+        return shards.names(shard -> shard.topics().groupNames(last, most, accepted), most);
     }
 
     /** @throws SynapException PARTITION_NOT_FOUND, also when the partition's room was deleted */

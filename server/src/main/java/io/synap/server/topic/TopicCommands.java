@@ -23,6 +23,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -296,8 +297,13 @@ public final class TopicCommands {
 
     /** The next names of topics after a name, or the first ones for null, in unsigned byte order. */
     public List<Bytes> topicNames(@Nullable Bytes after, int most) {
+        return topicNames(after, most, name -> true);
+    }
+
+    /** As {@link #topicNames(Bytes, int)}, of those whose name is accepted. */
+    public List<Bytes> topicNames(@Nullable Bytes after, int most, Predicate<byte[]> accepted) {
         byte[] last = after == null ? null : after.toArray();
-        return shards.names(shard -> shard.topics().topicNames(last, most), most);
+        return shards.names(shard -> shard.topics().topicNames(last, most, accepted), most);
     }
 
     /**

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterAll;
@@ -138,10 +139,17 @@ class PermissionMatrixTest {
                     "Bearer " + other));
             assertThat(answer).as(line).contains("\"success\":true").doesNotContain("secret");
         }
-        for (String path : List.of("kv", "queues", "rooms", "topics", "groups")) {
+        for (String path : List.of("kv", "queues", "streams", "topics", "consumer-groups")) {
             String answer =
                     RunningServer.text(server.send("GET /api/v1/" + path, "", "authorization", "Bearer " + other));
-            assertThat(answer).as(path).doesNotContain("secret");
+            assertThat(answer).as(path).contains("\"metadata\"").doesNotContain("secret");
+        }
+        for (String path : List.of("queues", "topics", "consumer-groups")) {
+            // The cursor of a page must not be the next name, which is hidden.
+            String after = Base64.getUrlEncoder().encodeToString("secret".getBytes(StandardCharsets.UTF_8));
+            String answer = RunningServer.text(server.send(
+                    "GET /api/v1/" + path + "?limit=1&cursor=" + after, "", "authorization", "Bearer " + other));
+            assertThat(answer).as(path).contains("\"cursor\":null");
         }
     }
 

@@ -9,7 +9,6 @@ import io.synap.server.call.CallLimits;
 import io.synap.server.call.CommandCall;
 import io.synap.server.call.CommandRegistry;
 import io.synap.server.call.ListPage;
-import io.synap.server.command.AllowedNames;
 import io.synap.server.node.Access;
 import io.synap.server.queue.QueueCursor;
 import io.synap.server.queue.QueueReport;
@@ -183,11 +182,8 @@ public final class QueueCalls {
 
     private void writeNames(CommandCall call, List<byte[]> names, @Nullable String cursor) {
         ValueOutput out = call.out().beginObject().name("queues").beginArray();
-        AllowedNames allowed = call.allowed();
         for (byte[] name : names) {
-            if (!allowed.contains(text.set(name))) {
-                continue;
-            }
+            text.set(name);
             if (Utf8.isValid(text.address(), text.length())) {
                 out.text(text.address(), text.length());
             } else {
@@ -209,7 +205,7 @@ public final class QueueCalls {
         }
         List<byte[]> names = names(call, limit);
         ListPage.begin(call);
-        call.defer(new QueueList(store, call.allowed(), names, limit));
+        call.defer(new QueueList(store, names, limit));
     }
 
     private static @Nullable Bytes after(CommandCall call) {
@@ -218,6 +214,10 @@ public final class QueueCalls {
     }
 
     private List<byte[]> names(CommandCall call, int limit) {
-        return store.commands().names(QueueCursor.read(call.arguments().textOrNull("cursor")), limit);
+        return store.commands()
+                .names(
+                        QueueCursor.read(call.arguments().textOrNull("cursor")),
+                        limit,
+                        call.allowed().filter());
     }
 }

@@ -8,7 +8,6 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.server.call.ListPage;
 import io.synap.server.call.NameList;
 import io.synap.server.call.Slice;
-import io.synap.server.command.AllowedNames;
 import io.synap.server.queue.QueueCursor;
 import io.synap.server.queue.QueueReport;
 import io.synap.server.value.ValueOutput;
@@ -22,14 +21,12 @@ final class QueueList implements Slice {
             List.of("depth", "consumers", "ready", "delayed", "in_flight", "dead_letters", "oldest_ready_age_ms");
 
     private final QueueStore store;
-    private final AllowedNames allowed;
     private final List<byte[]> names;
     private final int limit;
     private int next;
 
-    QueueList(QueueStore store, AllowedNames allowed, List<byte[]> names, int limit) {
+    QueueList(QueueStore store, List<byte[]> names, int limit) {
         this.store = store;
-        this.allowed = allowed;
         this.names = names;
         this.limit = limit;
     }
@@ -38,9 +35,7 @@ final class QueueList implements Slice {
     public boolean write(ValueOutput out) {
         int end = Math.min(names.size(), next + SLICE);
         for (; next < end; next++) {
-            if (!allowed.contains(store.queue.set(names.get(next)))) {
-                continue;
-            }
+            store.queue.set(names.get(next));
             try {
                 describe(out, store.queue, store.report(), store.now());
             } catch (SynapException refused) {

@@ -68,19 +68,6 @@ final class GroupCalls {
         return name;
     }
 
-    /** The groups of a page that the client may use, see {@link #group}. */
-    private List<Bytes> allowed(CommandCall call, List<Bytes> names) {
-        List<Bytes> named = store.allowed(call, names);
-        return call.allowed().isAll()
-                ? named
-                : named.stream().filter(name -> mayUseSource(call, name)).toList();
-    }
-
-    private boolean mayUseSource(CommandCall call, Bytes name) {
-        GroupState group = groups.find(name);
-        return group != null && store.isAllowed(call, group.sourceName());
-    }
-
     private void create(CommandCall call) {
         Bytes group = store.group(call);
         Fields fields = call.payload();
@@ -134,8 +121,9 @@ final class GroupCalls {
         BiConsumer<List<Bytes>, @Nullable String> reply =
                 (names, cursor) -> TopicLists.names(call, "groups", names, cursor);
         if (access.groups().servesAll()) {
-            List<Bytes> names = groups.names(after, store.listMax());
-            reply.accept(allowed(call, names), TopicStore.cursorAfter(names, store.listMax()));
+            List<Bytes> names =
+                    groups.names(after, store.listMax(), call.allowed().filter());
+            reply.accept(names, TopicStore.cursorAfter(names, store.listMax()));
         } else {
             TopicLists.GROUPS.names(call, access, after, store.listMax(), reply);
         }
@@ -149,9 +137,9 @@ final class GroupCalls {
             TopicLists.GROUPS.page(call, access, after, limit);
             return;
         }
-        List<Bytes> names = groups.names(after, limit);
+        List<Bytes> names = groups.names(after, limit, call.allowed().filter());
         ValueOutput out = ListPage.begin(call);
-        for (Bytes name : allowed(call, names)) {
+        for (Bytes name : names) {
             GroupState group = groups.find(name);
             if (group != null) {
                 GroupJson.line(out, group);

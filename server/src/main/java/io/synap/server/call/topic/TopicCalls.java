@@ -75,8 +75,9 @@ final class TopicCalls {
         BiConsumer<List<Bytes>, @Nullable String> reply =
                 (names, cursor) -> TopicLists.names(call, "topics", names, cursor);
         if (commands.access().groups().servesAll()) {
-            List<Bytes> names = commands.topicNames(after, store.listMax());
-            reply.accept(store.allowed(call, names), TopicStore.cursorAfter(names, store.listMax()));
+            List<Bytes> names =
+                    commands.topicNames(after, store.listMax(), call.allowed().filter());
+            reply.accept(names, TopicStore.cursorAfter(names, store.listMax()));
         } else {
             TopicLists.TOPICS.names(call, commands.access(), after, store.listMax(), reply);
         }
@@ -89,9 +90,9 @@ final class TopicCalls {
             TopicLists.TOPICS.page(call, commands.access(), after, limit);
             return;
         }
-        List<Bytes> names = commands.topicNames(after, limit);
+        List<Bytes> names = commands.topicNames(after, limit, call.allowed().filter());
         ValueOutput out = ListPage.begin(call);
-        for (Bytes name : store.allowed(call, names)) {
+        for (Bytes name : names) {
             TopicState topic = commands.findTopicByName(name);
             if (topic != null) {
                 TopicLists.line(out, topic, commands.access());

@@ -195,17 +195,6 @@ final class TopicStore {
         call.allowed().require(text.set(name.toArray()));
     }
 
-    boolean isAllowed(CommandCall call, Bytes name) {
-        return call.allowed().contains(text.set(name.toArray()));
-    }
-
-    /** The names of a page that the client may use. */
-    List<Bytes> allowed(CommandCall call, List<Bytes> names) {
-        return call.allowed().isAll()
-                ? names
-                : names.stream().filter(name -> isAllowed(call, name)).toList();
-    }
-
     static String shown(Bytes name) {
         return NameText.of(name);
     }
