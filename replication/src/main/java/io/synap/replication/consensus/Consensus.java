@@ -314,8 +314,10 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         properties.setLong(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_THRESHOLD_KEY, Long.MAX_VALUE);
         // Ratis keeps each reply on the heap for this time, and no entry is proposed twice.
         properties.set(RaftServerConfigKeys.RetryCache.EXPIRY_TIME_KEY, "1s");
-        // AgreedLog has gathered the records of an entry already.
-        properties.set(RaftServerConfigKeys.Log.Appender.WAIT_TIME_MIN_KEY, "0ms");
+        // AgreedLog has gathered the records of an entry already. Without any wait, a member whose disk stalls would
+        // get
+        // heartbeats without a pause.
+        properties.set(RaftServerConfigKeys.Log.Appender.WAIT_TIME_MIN_KEY, "200us");
         return properties;
     }
 

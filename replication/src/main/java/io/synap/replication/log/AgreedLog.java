@@ -203,17 +203,13 @@ public final class AgreedLog implements Journal, Closeable {
 
     private void propose() {
         while (!closed && !failure.happened() && Thread.currentThread().equals(thread)) {
-            long delay = pace.delay(waitingBytes(), System.nanoTime());
+            long delay = pace.delay(input.waitingBytes(), System.nanoTime());
             if (delay > 0) {
                 LockSupport.parkNanos(delay);
             } else if (!step()) {
                 rest();
             }
         }
-    }
-
-    private long waitingBytes() {
-        return input.ring.publishable() - input.ring.consumed();
     }
 
     /**
@@ -235,7 +231,7 @@ public final class AgreedLog implements Journal, Closeable {
         synchronized (underWay) {
             underWay.add(new Proposed(proposed, input.ring.consumed(), System.nanoTime()));
         }
-        pace.proposed(entry.length, System.nanoTime());
+        pace.proposed(System.nanoTime());
         to.propose(entry);
         input.wakeWaiting();
         return true;
@@ -295,7 +291,7 @@ public final class AgreedLog implements Journal, Closeable {
             throw new IllegalStateException("entry " + number + " was agreed on before " + agreedOn.number());
         }
         leaseEndNanos = agreedOn.nanos() + leaseNanos;
-        pace.agreed(agreedOn.end() - safe, waitingBytes(), System.nanoTime());
+        pace.agreed(agreedOn.end() - safe, input.waitingBytes(), System.nanoTime());
         safe = agreedOn.end();
         input.wakeTaker();
         tellSafe();

@@ -25,14 +25,12 @@ final class EntryPace {
     private static final long WAIT_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private int underWay;
-    private boolean wasLarge;
     private long proposedNanos;
     private long expectedBytes;
     private long gatherEndNanos;
 
-    synchronized void proposed(int bytes, long now) {
+    synchronized void proposed(long now) {
         underWay++;
-        wasLarge = bytes >= LARGE_BYTES;
         proposedNanos = now;
         expectedBytes = 0;
     }
@@ -43,13 +41,14 @@ final class EntryPace {
      */
     synchronized void agreed(long bytes, long waitingBytes, long now) {
         underWay--;
-        expectedBytes = waitingBytes == 0 ? 0 : waitingBytes + bytes;
+        // Readers share one proof of leadership, so nothing more is to be expected of them.
+        expectedBytes = waitingBytes == 0 || bytes <= LogRing.EMPTY_BYTES ? 0 : waitingBytes + bytes;
         gatherEndNanos = now + Math.min(now - proposedNanos, GATHER_NANOS_MAX);
     }
 
     /** After how many nanoseconds to ask again; 0 if the records that wait are to be proposed. */
     synchronized long delay(long waitingBytes, long now) {
-        if (waitingBytes == 0 || waitingBytes >= LARGE_BYTES || wasLarge) {
+        if (waitingBytes == 0 || waitingBytes >= LARGE_BYTES) {
             return 0;
         }
         if (underWay > 0) {

@@ -40,6 +40,11 @@ final class LogInput {
         taker = thread;
     }
 
+    /** About how many bytes were appended and not taken yet, with those of the records outside the ring. */
+    long waitingBytes() {
+        return ring.publishable() - ring.consumed() + externalBytes.get();
+    }
+
     /** See {@link Journal#hasRoom}. */
     boolean hasRoom(long bytes) {
         return ring.hasRoom()

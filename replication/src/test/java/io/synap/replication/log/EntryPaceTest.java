@@ -12,7 +12,7 @@ class EntryPaceTest {
     @Test
     void aSingleClientNeverWaits() {
         assertThat(pace.delay(500, 0)).isZero();
-        pace.proposed(500, 0);
+        pace.proposed(0);
         pace.agreed(500, 0, MILLI);
 
         assertThat(pace.delay(100, MILLI)).isZero();
@@ -20,24 +20,29 @@ class EntryPaceTest {
 
     @Test
     void aSmallEntryWaitsForTheOneBeforeUnlessThatIsSlow() {
-        pace.proposed(100, 0);
+        pace.proposed(0);
 
         assertThat(pace.delay(100, MILLI)).isPositive();
         assertThat(pace.delay(100, EntryPace.SLOW_NANOS)).isZero();
     }
 
     @Test
-    void aLargeEntryAndTheRestOfItsRecordDoNotWait() {
-        pace.proposed(100, 0);
+    void aLargeEntryDoesNotWait() {
+        pace.proposed(0);
         assertThat(pace.delay(EntryPace.LARGE_BYTES, 0)).isZero();
+    }
 
-        pace.proposed(AgreedLog.ENTRY_BYTES_MAX, 0);
-        assertThat(pace.delay(LogRing.STUB_BYTES, 0)).isZero();
+    @Test
+    void aProofDoesNotWaitForMoreReaders() {
+        pace.proposed(0);
+        pace.agreed(LogRing.EMPTY_BYTES, LogRing.EMPTY_BYTES, MILLI);
+
+        assertThat(pace.delay(LogRing.EMPTY_BYTES, MILLI)).isZero();
     }
 
     @Test
     void anEntryWaitsUntilTheClientsOfTheOneBeforeAreBack() {
-        pace.proposed(300, 0);
+        pace.proposed(0);
         pace.agreed(300, 200, MILLI);
 
         assertThat(pace.delay(400, MILLI)).isPositive();
@@ -46,7 +51,7 @@ class EntryPaceTest {
 
     @Test
     void anEntryWaitsForClientsAtMostAsLongAsTheOneBeforeTook() {
-        pace.proposed(300, 0);
+        pace.proposed(0);
         pace.agreed(300, 200, MILLI);
 
         assertThat(pace.delay(200, 2 * MILLI - 1)).isPositive();
@@ -55,7 +60,7 @@ class EntryPaceTest {
 
     @Test
     void aSlowEntryDoesNotProlongTheWaitForClients() {
-        pace.proposed(300, 0);
+        pace.proposed(0);
         pace.agreed(300, 200, 900 * MILLI);
 
         assertThat(pace.delay(200, 900 * MILLI + EntryPace.GATHER_NANOS_MAX)).isZero();

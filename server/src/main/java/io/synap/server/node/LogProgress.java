@@ -40,7 +40,10 @@ final class LogProgress {
         }
     }
 
-    /** The results depend on one entry of a shard, or on its absence (0). One that a cluster has agreed on needs no wait. */
+    /**
+     * The results depend on one entry of a shard, or on its absence (0). One that a cluster has agreed on needs no wait. That is also
+     * true while the arrival of the shard is not agreed on yet, because the group that it leaves never changes it again.
+     */
     void observe(int shard, long entry) {
         if (gated && (entry == 0 || !isAgreed(shard, Entry.version(entry)))) {
             observe(shard);

@@ -103,7 +103,9 @@ class AgreedRepliesTest {
             strings = {"SET {a}key 2", "APPEND {a}key 2", "EXPIRE {a}key 100", "DEL {a}key", "RENAME {a}key {a}other"})
     void aReadOfAKeyWaitsForItsOwnChange(String change) throws IOException {
         try (RespTestServer server = RespTestServer.ofMajority()) {
-            assertThat(isReadAtOnce(server, change)).isFalse();
+            // An attempt shows nothing if the lease ends before the read.
+            assertThat(IntStream.range(0, 3).anyMatch(attempt -> isReadAtOnce(server, change)))
+                    .isFalse();
         }
     }
 
