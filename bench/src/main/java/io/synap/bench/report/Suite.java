@@ -155,14 +155,15 @@ public enum Suite {
           its rounds, a ratio the median of Synap divided by that of the other server. "At least" is the target: a
           minimum where more is better, a maximum where less is better. CPU is that of all three processes.
         - Synap gets 75 seconds of load first, because three JVMs compile the same code on these cores. It is several
-          times slower during the first minute. The other servers get four seconds.
+          times slower during the first minute. The other servers get four seconds, as does Synap with `--quick`.
         - **set**: 50 connections to the leader each set a key that does not exist to 64 bytes, and wait for the answer.
           Synap is sent SET, etcd Put over gRPC; both clients are plain sockets with one thread each. The row fails
           unless the server has all keys.
         - **queue**: the row *everysec* of [the queues](benchmarks-queue.md), with a quorum queue of three members.
           Synap agrees on each receive and each ack before it answers. RabbitMQ pushes messages, and does not answer acks.
         - **keys**: redis-benchmark with 50 clients and 1,000,000 keys, at the leader and at a single server with an
-          fsync each second. The writes beside the reads are an open loop on four connections.
+          fsync each second. The writes beside the reads are an open loop on four connections; their CPU time is
+          counted with that of the reads.
         """);
 
     private final String heading;

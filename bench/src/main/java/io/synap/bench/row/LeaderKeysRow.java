@@ -22,6 +22,8 @@ import java.util.concurrent.Callable;
 /** Pipelines of SET and GET at the leader of a cluster, compared with a single server. Confined to the measuring thread. */
 final class LeaderKeysRow implements Row {
     private static final String SINGLE = "single server";
+    private static final String WRITES_P99 = "cluster.keys.writes.p99";
+    private static final double NANOS_PER_MILLI = 1e6;
     private static final int PIPELINE = 16;
     private static final int WRITES_PER_SECOND = 10_000;
     private static final int CONNECTIONS = 4;
@@ -53,8 +55,11 @@ final class LeaderKeysRow implements Row {
                 ClosedLoop.load(server.port(), 0, RedisBenchmark.KEY_SPACE, CONNECTIONS);
                 Reality.requireLoaded(server, RedisBenchmark.KEY_SPACE);
             }
-            stage.say("warming " + stage.ours().name());
-            var _ = writes(both.ours()).run(Window.of(stage.warmUp(stage.ours())));
+            for (int i = 0; i < both.all().size(); i++) {
+                stage.say("warming " + (i == 0 ? SynapSource.NAME : SINGLE));
+                var _ = writes(both.all().get(i))
+                        .run(Window.of(stage.warmUp(stage.sources().get(i))));
+            }
             // The first round only warms up.
             for (int round = 0; round <= stage.settings().rounds(); round++) {
                 for (Work work : WORKS) {
@@ -70,6 +75,7 @@ final class LeaderKeysRow implements Row {
             figures.addAll(
                     samples.beside(List.of(SINGLE), work.id() + ".cpu", work.title(), "µs CPU/op", Better.LOWER));
         }
+        figures.addAll(samples.beside(List.of(SINGLE), WRITES_P99, "those SETs, p99", "ms", Better.LOWER));
         return new RowResult.Measured(name(), figures, List.of());
     }
 
@@ -88,7 +94,8 @@ final class LeaderKeysRow implements Row {
         };
         TaskWindow<Double> window = new TaskWindow<>("measuring " + work.title(), load);
         if (work.besideWrites()) {
-            var _ = writes(server).run(window);
+            OpenLoop.Outcome written = writes(server).run(window);
+            into.add(name, WRITES_P99, written.latencyNanos().getValueAtPercentile(99) / NANOS_PER_MILLI);
         } else {
             window.begin(System.nanoTime());
         }
