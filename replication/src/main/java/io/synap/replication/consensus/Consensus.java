@@ -8,6 +8,8 @@ import io.synap.replication.shipping.Source;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -112,6 +114,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         boolean alone = Place.FIRST.equals(place);
         boolean entered = id != null && seat.isJoining();
         Member self = group.member(name);
+        ensureFree(host, self.port());
         Reception reception = new Reception(office);
         AgreedState state = new AgreedState(group, log, data.files(), directory, replayer, reception, standing);
         RaftServer.Builder builder = builder(group, self, host, directory)
@@ -148,6 +151,19 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
             attendance.seated();
         }
         return started;
+    }
+
+    /** Ratis would end the whole process if it cannot listen. */
+    private static void ensureFree(String host, int port) throws IOException {
+        try (ServerSocket probe = new ServerSocket()) {
+            probe.bind(new InetSocketAddress(host, port));
+        } catch (IOException refused) {
+            throw new IOException(
+                    "cannot listen for members on " + host + ":" + port + " (" + refused.getMessage()
+                            + "): stop the program that listens there, or correct cluster.host or this server's entry"
+                            + " in cluster.nodes",
+                    refused);
+        }
     }
 
     private static RaftServer.Builder builder(Group group, Member self, String host, Path directory) {
