@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.exceptions.ChecksumException;
 import org.slf4j.Logger;
@@ -40,6 +42,9 @@ public final class MemberFolder {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberFolder.class);
 
+    private static final long OTHERS_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);
+    private static final long ASK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
     private MemberFolder() {}
 
     /**
@@ -53,8 +58,19 @@ public final class MemberFolder {
     public static boolean repair(Group group, String self, Path directory, Throwable failure, Clock clock)
             throws IOException {
         boolean moved = failure instanceof MovedException;
-        if (!(moved || isDamage(failure)) || !Place.isMember(directory) || !group.continuesWithout(self)) {
+        if (!(moved || isDamage(failure)) || !Place.isMember(directory)) {
             return false;
+        }
+        if (!awaitOthers(group, self)) {
+            if (failure instanceof IOException) {
+                return false;
+            }
+            // Ratis' own error names neither the folder nor what to do.
+            throw new IOException(
+                    "a file of the cluster in " + directory.resolve(Place.FOLDER)
+                            + " is damaged. Nothing was changed; start this server again when the others have a"
+                            + " leader, and it copies their data",
+                    failure);
         }
         FileStore files = new DiskFiles();
         RaftGroupId own = Consensus.idOf(files, directory);
@@ -83,6 +99,18 @@ public final class MemberFolder {
                     ? "it has another address"
                     : String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
             LOG.warn("this server joins the cluster again, and keeps its former files in {}: {}", aside, reason);
+        }
+        return true;
+    }
+
+    /** The others need an election if this member has led, and a busy one does not answer at the first attempt. */
+    private static boolean awaitOthers(Group group, String self) {
+        long deadline = System.nanoTime() + OTHERS_NANOS_MAX;
+        while (!group.continuesWithout(self)) {
+            if (System.nanoTime() - deadline > 0) {
+                return false;
+            }
+            LockSupport.parkNanos(ASK_AGAIN_NANOS);
         }
         return true;
     }

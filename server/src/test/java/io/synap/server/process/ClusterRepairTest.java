@@ -73,6 +73,18 @@ class ClusterRepairTest {
     }
 
     @Test
+    void aDamagedLeaderThatRestartsAtOnceWaitsForTheElection() throws IOException {
+        members.start(AWAY);
+        int leader = members.write("a", "x".repeat(5_000));
+        members.get(leader).kill();
+        members.damage(leader, "log-", 3_000);
+        members.start(leader);
+
+        assertThat(members.get(leader).log()).contains("joins the cluster again");
+        members.awaitVoters();
+    }
+
+    @Test
     void aMemberReturnsAtAnotherAddress() throws IOException {
         members.move(AWAY);
 
