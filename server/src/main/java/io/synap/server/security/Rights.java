@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 public final class Rights {
     private static final String USER = "${user}";
     private static final String GLOB_CHARACTERS = "\\*?[]";
-    /** What can stand for other characters in patterns of keys and of channels. */
-    private static final Pattern WILDCARDS = Pattern.compile("\\[[^]]*]?|\\\\.?|[*?>#]");
+    /** What can stand for other characters in patterns of keys and of channels. A class with an escape or an open range
+     * can go on after its first closing bracket, so all the rest counts as part of it. */
+    private static final Pattern WILDCARDS = Pattern.compile("\\[[^]\\\\]*(?<!-)]|\\[.*|\\\\.?|[*?>#]", Pattern.DOTALL);
 
     /** The start of names of rooms that can be earlier audit logs, so that they stay hidden after a change of the setting. */
     private static final byte[] AUDIT_ROOMS = "synap-audit".getBytes(StandardCharsets.UTF_8);

@@ -106,6 +106,31 @@ class PermissionMatrixTest {
     }
 
     @Test
+    void theRoutesOfARoomNeedThePermissionOnItsExclusiveGroups() throws IOException {
+        result(right, "stream.create {'room':'other8'}");
+        result(right, "group.create {'group_id':'secret8','room':'other8'}");
+
+        for (String request : List.of("GET ", "DELETE ", "PUT ")) {
+            String answer = RunningServer.text(server.send(
+                    request + "/api/v1/streams/other8/groups/secret8",
+                    request.equals("PUT ") ? "{\"type\":\"exclusive\"}" : "",
+                    "content-type",
+                    "application/json",
+                    "authorization",
+                    "Bearer " + other));
+            assertThat(answer).as(request).contains("NO_PERMISSION", "stream:secret8");
+        }
+    }
+
+    @Test
+    void aGrantOnTheServerTakesNoPattern() {
+        String create = "auth.token {'username':'visitor','permissions':[{'resource':'admin:mine*','actions':['*']}]}";
+
+        assertThat(answer(right, CommandScript.Call.of(create)).path("error").asText())
+                .contains("takes no pattern");
+    }
+
+    @Test
     void listsShowOnlyWhatTheClientMayRead() throws IOException {
         for (String line : List.of(
                 "kv.set {'key':'other1','value':'x'}",

@@ -23,6 +23,9 @@ final class RightsTest {
         "news.*, *, false",
         "news.*.eu, news.*.eu, true",
         "news.*.eu, news.*, false",
+        "*-mine, *[^Z]-mine, true",
+        "*-mine, *[^\\]-mine, false",
+        "*-mine, *[^Z-]-mine, false",
         "inbox-${user}, inbox-a*b, false",
         "inbox-${user}, inbox-ann, true",
     })

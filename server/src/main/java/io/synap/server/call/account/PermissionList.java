@@ -27,11 +27,19 @@ final class PermissionList {
                 Fields grant = fields.element(name, each);
                 List<String> actions = grant.list(grant.has("actions") ? "actions" : "action", COUNT_MAX);
                 grants.add(Grant.of(
-                        grant.text("resource"),
+                        resource(grant.text("resource")),
                         actions.stream().map(PermissionList::known).toList()));
             }
         }
         return grants;
+    }
+
+    /** A pattern after {@code admin} would seem to limit the grant, and does not. */
+    private static String resource(String text) {
+        if (text.startsWith("admin:") && !text.equals("admin:*")) {
+            throw Fields.invalid("the resource admin has no names, so it takes no pattern");
+        }
+        return text;
     }
 
     private static String known(String action) {

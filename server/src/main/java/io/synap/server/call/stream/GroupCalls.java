@@ -86,7 +86,7 @@ final class GroupCalls {
                     "the room has a group of that name, which is " + (present ? GroupFacts.SHARED : EXCLUSIVE));
         }
         if (exclusive || EXCLUSIVE.equals(type)) {
-            store.exclusive().put(call, store.room(), store.group);
+            exclusive(call).put(call, store.room(), store.group);
             return;
         }
         if (fields.has("strategy") || fields.has("session_timeout_ms") || fields.has("session_timeout_secs")) {
@@ -131,10 +131,16 @@ final class GroupCalls {
     private void get(CommandCall call) {
         store.names(call);
         if (store.isExclusive()) {
-            store.exclusive().get(call, store.group);
+            exclusive(call).get(call, store.group);
         } else {
             show(call);
         }
+    }
+
+    /** Exclusive groups have names of their own, beside those of the rooms. */
+    private ExclusiveRoomGroups exclusive(CommandCall call) {
+        call.allowed().require(store.group);
+        return store.exclusive();
     }
 
     private void show(CommandCall call) {
@@ -146,7 +152,7 @@ final class GroupCalls {
     private void delete(CommandCall call) {
         store.names(call);
         if (store.isExclusive()) {
-            store.exclusive().delete(store.group);
+            exclusive(call).delete(store.group);
         } else {
             store.room(0);
             GroupStore.checked(store.commands().delete(store.room(), store.group));
