@@ -3,6 +3,7 @@ package io.synap.server.http;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.node.Leadership.Server;
 import io.synap.server.relay.LeaderRoute;
 import io.synap.server.relay.Tunnel;
@@ -11,6 +12,7 @@ import io.synap.server.tls.PeerTls;
 import io.synap.server.tracing.RequestSpan;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
@@ -350,7 +352,9 @@ final class LeaderRequests {
                                 var _ = to.reset();
                                 replies.abandon(exchange);
                             } else {
-                                refuse(exchange, ErrorCode.LEADER_LOST);
+                                refuse(
+                                        exchange,
+                                        lost instanceof SynapException own ? own.code() : ErrorCode.LEADER_LOST);
                             }
                         });
     }
@@ -360,11 +364,20 @@ final class LeaderRequests {
         if ("100-continue".equalsIgnoreCase(from.getHeader(HeaderNames.EXPECT))) {
             from.response().writeContinue();
         }
-        if (hasBody(from)) {
-            return to.send(from);
+        if (!hasBody(from)) {
+            from.resume();
+            return to.send();
         }
-        from.resume();
-        return to.send();
+        to.setChunked(!to.headers().contains(HeaderNames.CONTENT_LENGTH));
+        // After a last chunk the leader would take a part of the body for the whole.
+        var _ = from.pipe().endOnFailure(false).to(to);
+        Promise<HttpClientResponse> answer = Promise.promise();
+        to.response().onComplete(answer::tryComplete, answer::tryFail);
+        from.exceptionHandler(broken -> {
+            answer.tryFail(new SynapException(ErrorCode.MALFORMED));
+            var _ = to.reset();
+        });
+        return answer.future();
     }
 
     /** Completes when the client has the answer. */

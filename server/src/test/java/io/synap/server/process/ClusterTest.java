@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.client.SynapClient;
 import io.synap.server.Eventually;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -22,6 +26,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.JedisCluster;
 import redis.clients.jedis.exceptions.JedisException;
@@ -119,6 +125,43 @@ class ClusterTest {
             members.get(leader).kill();
             assertThat(patient.call("SET", "c", "2")).isEqualTo("OK");
         }
+    }
+
+    private static Socket send(int port, String request) throws IOException {
+        Socket socket = new Socket();
+        // So that the client reads more slowly than the leader writes.
+        socket.setReceiveBufferSize(4_096);
+        socket.setSoTimeout(20_000);
+        socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+        return socket;
+    }
+
+    private static String rest(Socket socket) throws IOException {
+        return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+    }
+
+    private static ServerProcess follower(int leader) {
+        return members.get((leader + 1) % ClusterProcesses.COUNT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anUploadThatBreaksOffStoresNothing(boolean reset) throws IOException {
+        int leader = members.write("a", "old");
+        String head = "PUT /api/v1/kv/a HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n";
+        try (Socket socket = send(follower(leader).httpPort(), head + "Expect: 100-continue\r\n\r\n4\r\nhalf\r\n")) {
+            // The member has a connection to the leader by now.
+            assertThat(socket.getInputStream().read()).isEqualTo('H');
+            if (reset) {
+                socket.setSoLinger(true, 0);
+            } else {
+                socket.getOutputStream().write("no size\r\n".getBytes(StandardCharsets.US_ASCII));
+                assertThat(rest(socket)).contains("MALFORMED");
+            }
+        }
+        members.startMissing();
+        assertThat(members.call(leader, "GET", "a")).isEqualTo("old");
     }
 
     @Test

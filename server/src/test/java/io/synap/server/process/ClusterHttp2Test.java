@@ -1,0 +1,94 @@
+package io.synap.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
+
+import io.synap.client.tls.TlsFiles;
+import io.synap.server.LongClusterSuite;
+import io.synap.server.tls.TestAuthority;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Requests with HTTP/2 that a member passes on, and that do not end well. */
+@LongClusterSuite
+@Timeout(value = 120, unit = TimeUnit.SECONDS)
+class ClusterHttp2Test {
+    private static ClusterProcesses members;
+    private static HttpClient http;
+
+    private int leader;
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws Exception {
+        TestAuthority authority = new TestAuthority(folder);
+        authority.issue("server", Duration.ofDays(1), "127.0.0.1");
+        members = new ClusterProcesses(
+                folder,
+                "http.body_bytes_max=1mb",
+                "tls.http=true",
+                "tls.replication=true",
+                "tls.certificate=" + authority.file("server.crt"),
+                "tls.key=" + authority.file("server.key"),
+                "tls.primary_ca=" + authority.authority());
+        http = HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_2)
+                .sslContext(new TlsFiles(Optional.of(authority.authority()), Optional.empty()).context())
+                .build();
+    }
+
+    @BeforeEach
+    void complete() throws Exception {
+        members.startMissing();
+        leader = members.write("a", "old");
+        assertThat(send(request("a")).version()).isEqualTo(HttpClient.Version.HTTP_2);
+    }
+
+    @AfterAll
+    static void stop() {
+        http.shutdownNow();
+        members.close();
+    }
+
+    private HttpRequest.Builder request(String key) {
+        int port = members.get((leader + 1) % ClusterProcesses.COUNT).httpPort();
+        return HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + "/api/v1/kv/" + key))
+                .timeout(Duration.ofSeconds(15));
+    }
+
+    private static HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
+        return http.send(request.build(), BodyHandlers.ofString());
+    }
+
+    @Test
+    void aCancelledUploadStoresNothing() {
+        // More than a client may send before the member has passed on a part of it.
+        Iterable<byte[]> parts = () -> Stream.iterate(0, part -> part + 1)
+                .map(part -> {
+                    if (part == 90) {
+                        throw new IllegalStateException("cancelled");
+                    }
+                    return new byte[10_000];
+                })
+                .iterator();
+        assertThatException()
+                .isThrownBy(() -> send(request("a").PUT(BodyPublishers.ofByteArrays(parts))))
+                .withStackTraceContaining("cancelled");
+        members.startMissing();
+        assertThat(members.call(leader, "STRLEN", "a")).isEqualTo(3L);
+    }
+}
