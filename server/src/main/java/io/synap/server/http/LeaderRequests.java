@@ -349,9 +349,11 @@ final class LeaderRequests {
                             }
                             if (to.headWritten()) {
                                 // The client sees an incomplete answer.
-                                var _ = to.reset();
+                                exchange.closeConnection();
                                 replies.abandon(exchange);
                             } else {
+                                // Those of an answer whose body has not arrived.
+                                to.headers().clear();
                                 refuse(
                                         exchange,
                                         lost instanceof SynapException own ? own.code() : ErrorCode.LEADER_LOST);
@@ -402,7 +404,8 @@ final class LeaderRequests {
         if (hasBody && knowsChunks && !to.headers().contains(HeaderNames.CONTENT_LENGTH)) {
             to.setChunked(true);
         }
-        return from.pipeTo(to);
+        // An answer that breaks off must not end as if it were complete.
+        return from.pipe().endOnFailure(false).to(to);
     }
 
     /**

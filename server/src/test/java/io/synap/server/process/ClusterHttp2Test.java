@@ -2,10 +2,12 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.LongClusterSuite;
 import io.synap.server.tls.TestAuthority;
+import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -90,5 +92,14 @@ class ClusterHttp2Test {
                 .withStackTraceContaining("cancelled");
         members.startMissing();
         assertThat(members.call(leader, "STRLEN", "a")).isEqualTo(3L);
+    }
+
+    @Test
+    void anAnswerThatBreaksOffIsAnError() throws Exception {
+        try (InputStream events = http.send(request("live?keys=a").build(), BodyHandlers.ofInputStream())
+                .body()) {
+            members.get(leader).kill();
+            assertThatIOException().isThrownBy(events::readAllBytes);
+        }
     }
 }

@@ -165,6 +165,17 @@ class ClusterTest {
     }
 
     @Test
+    void anAnswerThatBreaksOffDoesNotLookComplete() throws IOException {
+        int leader = members.write("a", "1");
+        String request = "GET /api/v1/kv/live?keys=a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+        try (Socket socket = send(follower(leader).httpPort(), request)) {
+            assertThat(socket.getInputStream().read()).isEqualTo('H');
+            members.get(leader).kill();
+            assertThat(rest(socket)).contains(" 200 ", "chunked").doesNotEndWith("\r\n0\r\n\r\n");
+        }
+    }
+
+    @Test
     void aScanContinuesOnAnotherMember() throws Exception {
         Set<String> left = new HashSet<>();
         for (int i = 0; i < 500; i++) {
