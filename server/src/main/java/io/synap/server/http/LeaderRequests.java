@@ -243,7 +243,10 @@ final class LeaderRequests {
     }
 
     private void refuse(Exchange exchange, ErrorCode code) {
-        exchange.request().resume();
+        // With HTTP/2, a request that has ended cannot be resumed.
+        if (!exchange.request().isEnded()) {
+            exchange.request().resume();
+        }
         exchange.fail(code, code.message());
         replies.send(exchange);
     }

@@ -77,6 +77,16 @@ class ClusterHttp2Test {
     }
 
     @Test
+    void theClientIsToldThatTheLeaderIsLost() throws Exception {
+        members.get(leader).pause();
+        try {
+            assertThat(send(request("a")).body()).contains("LEADER_LOST");
+        } finally {
+            members.get(leader).resume();
+        }
+    }
+
+    @Test
     void aCancelledUploadStoresNothing() {
         // More than a client may send before the member has passed on a part of it.
         Iterable<byte[]> parts = () -> Stream.iterate(0, part -> part + 1)
