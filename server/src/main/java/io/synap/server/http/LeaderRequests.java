@@ -398,7 +398,9 @@ final class LeaderRequests {
         if (!isWhole) {
             // The leader has refused a part of the body. The rest is read and dropped, so that the client can read the
             // answer.
-            to.putHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
+            if (exchange.request().version() != HttpVersion.HTTP_2) {
+                to.putHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
+            }
             exchange.request().handler(dropped -> {}).endHandler(ended -> exchange.closeConnection());
             exchange.request().resume();
         }

@@ -87,6 +87,13 @@ class ClusterHttp2Test {
     }
 
     @Test
+    void aBodyThatIsTooLargeIsRefusedWithoutAHeaderAboutTheConnection() throws Exception {
+        HttpResponse<String> refusal = send(request("a").PUT(BodyPublishers.ofByteArray(new byte[5_000_000])));
+        assertThat(refusal.body()).contains("BODY_TOO_LARGE");
+        assertThat(refusal.headers().map()).doesNotContainKey("connection");
+    }
+
+    @Test
     void aCancelledUploadStoresNothing() {
         // More than a client may send before the member has passed on a part of it.
         Iterable<byte[]> parts = () -> Stream.iterate(0, part -> part + 1)
