@@ -65,6 +65,7 @@ public final class Membership implements AutoCloseable {
     private static final long ASK_AGAIN_MILLIS = 100;
     private static final int ASK_PAUSES_MAX = 20;
     private static final long AGREE_MILLIS_MAX = 1_000;
+    private static final long LEADER_CHECK_MILLIS = 500;
 
     private static final long STOP_MILLIS_MAX = 5_000;
     private static final long SUCCESSOR_MILLIS_MAX = 2_000;
@@ -129,6 +130,19 @@ public final class Membership implements AutoCloseable {
                 .name("synap-certificate-check")
                 .start(() -> parts.group().checkCertificate(own));
         others.start();
+        Thread.ofVirtual().name("synap-leader-check").start(this::checkLeader);
+    }
+
+    /** Ratis names each new leader, but does not report that the last one has become silent. */
+    private void checkLeader() {
+        try {
+            while (!closing.await(LEADER_CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
+                ClusterStatus status = leadership.leader() == null ? null : status();
+                leadership.missesLeader(status != null && status.leader().isEmpty());
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** What this member knows of the cluster by itself; null while it is not founded. */

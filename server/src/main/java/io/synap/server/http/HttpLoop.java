@@ -77,7 +77,6 @@ final class HttpLoop extends VerticleBase {
             long now = System.nanoTime();
             connections.sweep(now);
             dispatcher.sweep(now);
-            route.sweep(now);
             live.forEach(each -> each.sweep(now));
             var _ = services.rooms().presence().sweep();
         });

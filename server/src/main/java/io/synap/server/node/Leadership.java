@@ -52,6 +52,7 @@ public final class Leadership {
     private final Map<String, Server> servers = new ConcurrentHashMap<>();
     private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
     private volatile String leading = "";
+    private volatile boolean missed;
     private volatile BooleanSupplier hears = () -> false;
 
     /** @param self the name of this node */
@@ -91,7 +92,12 @@ public final class Leadership {
     /** The leader, if it is another member that can take requests; else null. */
     public @Nullable Server otherLeader() {
         String name = leading;
-        return name.equals(self) ? null : servers.get(name);
+        return missed || name.equals(self) ? null : servers.get(name);
+    }
+
+    /** Sets whether this node has lost contact with the leader, while no other one is named. */
+    public void missesLeader(boolean misses) {
+        missed = misses;
     }
 
     /** Sets how to find out whether this node hears a leader. */
@@ -110,6 +116,7 @@ public final class Leadership {
             // It can have other ports by now, and another pass.
             servers.remove(name);
         }
+        missed = false;
         leading = name == null ? "" : name;
         if (name != null) {
             listeners.forEach(each -> each.accept(name));

@@ -46,6 +46,7 @@ public final class LeaderRoute {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderRoute.class);
     private static final int OPEN_SECONDS_MAX = 3;
+    private static final long SWEEP_MILLIS = 250;
 
     /** Long enough that one late answer of a leader ends nothing. */
     private static final long LEADERLESS_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
@@ -55,7 +56,7 @@ public final class LeaderRoute {
     private final Context context;
     /** What leaders have not answered completely, with these leaders. */
     private final Map<Runnable, Server> underWay = new HashMap<>();
-    /** When each other group was last seen with a leader. */
+    /** When each group was last seen with a leader. */
     private final Map<Integer, Long> ledNanos = new HashMap<>();
 
     /** Created when first needed. */
@@ -69,6 +70,7 @@ public final class LeaderRoute {
         if (leadership != null) {
             leadership.onLeader(name -> context.runOnContext(changed -> endOthers(Groups.OWN, name)));
             node.groups().onLeader(leader -> context.runOnContext(changed -> endOthers(leader.group(), leader.name())));
+            vertx.setPeriodic(SWEEP_MILLIS, timer -> sweep(leadership, System.nanoTime()));
         }
     }
 
@@ -76,8 +78,11 @@ public final class LeaderRoute {
         end(each -> each.group() == group && !each.name().equals(leader));
     }
 
-    /** Ends what other groups have not answered, if they have had no leader for some time. Called periodically. */
-    public void sweep(long nowNanos) {
+    /** Ends what groups have not answered, if they have had no leader for some time. */
+    private void sweep(Leadership leadership, long nowNanos) {
+        if (leadership.otherLeader() != null) {
+            ledNanos.put(Groups.OWN, nowNanos);
+        }
         for (int group : node.groups().others()) {
             if (node.groups().leader(group) != null || !ledNanos.containsKey(group)) {
                 ledNanos.put(group, nowNanos);

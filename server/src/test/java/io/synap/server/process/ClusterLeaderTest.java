@@ -71,6 +71,27 @@ class ClusterLeaderTest {
         }
     }
 
+    @Test
+    void aMemberWithoutAMajorityEndsWhatItHasPassedOn() throws Exception {
+        int leader = members.write("a", "1");
+        int alone = (leader + 1) % ClusterProcesses.COUNT;
+        List<ServerProcess> others = List.of(members.get(leader), members.get((leader + 2) % ClusterProcesses.COUNT));
+        try (RespClient reader = members.connect(alone, 10_000)) {
+            assertThat(reader.call("GET", "a")).isEqualTo("1");
+            for (ServerProcess each : others) {
+                each.pause();
+            }
+            assertThat(members.http(alone, "GET", "/kv/a", "")).containsAnyOf("LEADER_LOST", "NO_LEADER");
+            assertThatThrownBy(() -> reader.call("GET", "a"))
+                    .isInstanceOf(IOException.class)
+                    .isNotInstanceOf(SocketTimeoutException.class);
+        } finally {
+            for (ServerProcess each : others) {
+                each.resume();
+            }
+        }
+    }
+
     /** Files that cannot grow are as bad for a member as a full disk. */
     @Test
     void theOthersContinueWhenTheDiskOfTheLeaderIsFull() throws Exception {
