@@ -36,7 +36,8 @@ public final class Tunnel extends HalfCloseHandler {
     public void begin(ChannelHandlerContext context, boolean hasEnded) {
         client = context;
         server.handler(bytes -> answer(context, bytes));
-        server.closeHandler(closed -> {
+        // The close is reported earlier, while a paused socket still holds bytes.
+        server.endHandler(ended -> {
             // What was written before is sent first.
             var _ = context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
         });
