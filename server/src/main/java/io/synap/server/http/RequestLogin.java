@@ -130,6 +130,8 @@ final class RequestLogin {
             identified(exchange, sent, known);
             return null;
         }
+        // The permissions of the request before must not decide about this one while it waits.
+        exchange.connection.client.identity(authenticator.guest());
         return authenticator.login(user, password, host).thenApply(identity -> {
             loop.execute(() -> exchange.connection.client.identity(identity, sent));
             return identity;

@@ -26,6 +26,9 @@ final class ConnectionStops {
     /** The shard of the next command moves to another group. */
     static final int AWAITING_SHARD = 1 << 7;
 
+    /** The suspended command is a login. */
+    static final int LOGGING_IN = 1 << 8;
+
     private final RespConnection connection;
     private final EventExecutor eventLoop;
     private int reasons;
@@ -92,7 +95,7 @@ final class ConnectionStops {
         Suspension ended = suspension;
         if (ended != null) {
             suspension = null;
-            remove(SUSPENDED);
+            remove(SUSPENDED | LOGGING_IN);
             ended.end();
         }
     }

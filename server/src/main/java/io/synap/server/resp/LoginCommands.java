@@ -72,6 +72,7 @@ final class LoginCommands {
         }
         EventLoop loop = call.loop().eventLoop();
         Suspension suspension = connection.suspend();
+        connection.stops().add(ConnectionStops.LOGGING_IN);
         CompletableFuture<Identity> verified = !isBehind
                 ? first
                 : first.exceptionallyCompose(unknown -> CompletableFuture.runAsync(

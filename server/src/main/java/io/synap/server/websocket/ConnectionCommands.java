@@ -290,9 +290,10 @@ final class ConnectionCommands {
         all.add(call);
     }
 
-    /** Whether a command has been let in but is not answered yet, such as one that waits for a message. */
+    /** Whether a command has been let in but is not answered yet, such as one that waits for a message. A login does not count. */
     boolean hasDeferred() {
-        return deferred != null;
+        return deferred != null
+                && deferred.stream().anyMatch(each -> !each.commandName().equals("connection.auth"));
     }
 
     void done(SocketCall call) {

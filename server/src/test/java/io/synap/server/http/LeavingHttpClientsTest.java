@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.account.AccountLab;
 import io.synap.server.command.AccessControl;
+import io.synap.server.security.SlowLogin;
 import io.synap.server.tls.ListenerTls;
 import java.io.IOException;
 import java.net.Socket;
@@ -100,6 +101,19 @@ class LeavingHttpClientsTest {
             assertThat(server.send("PUT /api/v1/kv/a", "x".repeat(40_000), "authorization", login)
                             .statusCode())
                     .isEqualTo(201);
+        }
+    }
+
+    @Test
+    void aLoginOutlastsThePermissionsOfTheRequestBefore() throws IOException {
+        SlowLogin login = new SlowLogin();
+        try (RunningServer server = new RunningServer(new AccessControl(login, List.of()));
+                Socket socket = server.connect()) {
+            String request = "GET /api/v1/kv/a HTTP/1.1\r\nHost: localhost\r\nAuthorization: ";
+            send(socket, request + "Bearer key\r\n\r\n" + request + "Basic YTpi\r\nConnection: close\r\n\r\n");
+            login.acceptAfterTheKeyHasChanged();
+            String replies = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+            assertThat(replies).containsSubsequence("HTTP/1.1 404 ", "HTTP/1.1 404 ");
         }
     }
 }

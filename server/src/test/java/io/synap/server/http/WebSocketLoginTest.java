@@ -7,6 +7,7 @@ import io.synap.server.account.AccountLab;
 import io.synap.server.account.User;
 import io.synap.server.command.AccessControl;
 import io.synap.server.security.Grant;
+import io.synap.server.security.SlowLogin;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -130,6 +131,17 @@ class WebSocketLoginTest {
                     .toCompletableFuture()
                     .join();
             assertThat(client.read().opcode()).isEqualTo(SocketClient.CLOSE);
+        }
+    }
+
+    @Test
+    void aLoginOutlastsThePermissionsOfTheOneBefore() throws IOException {
+        SlowLogin login = new SlowLogin();
+        try (RunningServer slow = new RunningServer(new AccessControl(login, List.of()));
+                SocketClient client = SocketClient.open(slow, "/ws", "Authorization: Bearer key")) {
+            client.command("connection.auth", "{'user':'ann','password':'secret'}");
+            login.acceptAfterTheKeyHasChanged();
+            assertThat(client.readText()).contains("'success':true");
         }
     }
 

@@ -31,6 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterAccountsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String LOGIN = "{\"username\":\"root\",\"password\":\"a long password\"}";
+    private static final String FIRST_USER =
+            "{\"command\":\"user.create\",\"payload\":" + LOGIN.replace("}", ",\"is_admin\":true}}");
 
     @Test
     void credentialsAreValidOnAllMembersAndAfterTheLeaderIsLost(@TempDir Path folder) throws Exception {
@@ -117,5 +119,20 @@ class ClusterAccountsTest {
             request.header("authorization", credentials);
         }
         return http.send(request.build(), BodyHandlers.ofString());
+    }
+
+    @Test
+    void theLeaderDecidesWhichConnectionsEndWithPermissions(@TempDir Path folder) throws Exception {
+        try (ClusterProcesses members = new ClusterProcesses(folder)) {
+            int leader = members.write("a", "1");
+            try (RespClient client = members.connect((leader + 1) % ClusterProcesses.COUNT, 20_000)) {
+                assertThat(client.call("GET", "a")).isEqualTo("1");
+                assertThat(members.http(leader, "POST", "/command", FIRST_USER)).contains("\"success\":true");
+                assertThat(client.call("AUTH", "root", "a long password")).isEqualTo("OK");
+                // Each member checks its connections once a second.
+                assertThat(client.call("XREAD", "BLOCK", "2000", "STREAMS", "none", "$"))
+                        .isNull();
+            }
+        }
     }
 }

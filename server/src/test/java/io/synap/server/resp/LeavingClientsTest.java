@@ -3,6 +3,8 @@ package io.synap.server.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.command.AccessControl;
+import io.synap.server.security.SlowLogin;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -78,5 +80,17 @@ class LeavingClientsTest {
             assertThat(other.call("PUBLISH", "news", "m")).isEqualTo(":0\r\n");
         }
         assertThat(server.bufferLimitsExceeded()).isZero();
+    }
+
+    @Test
+    void aLoginOutlastsThePermissionsOfTheOneBefore() throws IOException {
+        SlowLogin login = new SlowLogin();
+        try (RespTestServer slow = RespTestServer.with(new AccessControl(login, List.of()));
+                RawConnection client = new RawConnection(slow.port())) {
+            assertThat(client.call("AUTH", "key")).isEqualTo("+OK\r\n");
+            client.send("AUTH ann secret\r\n");
+            login.acceptAfterTheKeyHasChanged();
+            assertThat(client.reply()).isEqualTo("+OK\r\n");
+        }
     }
 }

@@ -57,7 +57,7 @@ final class RespTestServer implements AutoCloseable {
 
     private RespTestServer(
             long memoryMax, Function<Engine, @Nullable Journal> openLog, UnaryOperator<RespSettings> change) {
-        this(memoryMax, openLog, change, NodeTime.of(Clock.systemUTC()), LateMajority.EVERYWHERE);
+        this(memoryMax, openLog, change, NodeTime.of(Clock.systemUTC()), LateMajority.EVERYWHERE, AccessControl.OPEN);
     }
 
     private RespTestServer(
@@ -65,7 +65,8 @@ final class RespTestServer implements AutoCloseable {
             Function<Engine, @Nullable Journal> openLog,
             UnaryOperator<RespSettings> change,
             NodeTime time,
-            boolean late) {
+            boolean late,
+            AccessControl control) {
         engine = new Engine(new EngineOptions(7, AccessTracking.LRU, VALUE_BYTES_MAX));
         Journal own = openLog.apply(engine);
         majority = own == null && late ? new LateMajority.OfNode(engine) : null;
@@ -86,7 +87,7 @@ final class RespTestServer implements AutoCloseable {
                 ListenerTls.NONE,
                 PeerTls.NONE,
                 node,
-                AccessControl.OPEN,
+                control,
                 pubSub,
                 new FakeAdmin(live, TestAccounts.of(node)),
                 () -> new FakeMetrics(bufferLimits));
@@ -108,12 +109,24 @@ final class RespTestServer implements AutoCloseable {
     }
 
     static RespTestServer by(NodeTime time) {
-        return new RespTestServer(0, engine -> null, settings -> settings, time, LateMajority.EVERYWHERE);
+        return new RespTestServer(
+                0, engine -> null, settings -> settings, time, LateMajority.EVERYWHERE, AccessControl.OPEN);
+    }
+
+    static RespTestServer with(AccessControl control) {
+        return new RespTestServer(
+                0,
+                engine -> null,
+                settings -> settings,
+                NodeTime.of(Clock.systemUTC()),
+                LateMajority.EVERYWHERE,
+                control);
     }
 
     /** As a member of a cluster with a late majority. */
     static RespTestServer ofMajority() {
-        return new RespTestServer(0, engine -> null, settings -> settings, NodeTime.of(Clock.systemUTC()), true);
+        return new RespTestServer(
+                0, engine -> null, settings -> settings, NodeTime.of(Clock.systemUTC()), true, AccessControl.OPEN);
     }
 
     /** With one event loop, so that a published message has arrived when the publisher has its reply. */

@@ -295,9 +295,6 @@ class OneClusterTest {
         assertThat(get(1, "/queues")).startsWith("401");
         assertThat(get(2, "/queues")).startsWith("401");
         groups.authorize(ADMIN);
-        // A server can close a connection that was used before the first user existed, while it checks a password.
-        // Group 1 passes on requests over such connections.
-        Eventually.until(() -> get(1, "/kv/%7Bfar%7Dabsent").startsWith("404"));
         command(1, "queue.create", "{'queue':'{far}1'}");
         command(1, "queue.create", "{'queue':'{far}2'}");
         String limited = "'permissions':[{'resource':'queue:{far}1','actions':['read']}]";
