@@ -133,9 +133,10 @@ public final class Leadership {
         servers.put(member.name(), member);
     }
 
-    /** The members that have said where they can be reached, by name. */
+    /** This node and the leader, by name. Whether former leaders still run is not known. */
     public List<Server> servers() {
         return servers.values().stream()
+                .filter(each -> each.name().equals(self) || isLeader(each.name()))
                 .sorted(Comparator.comparing(Server::name))
                 .toList();
     }

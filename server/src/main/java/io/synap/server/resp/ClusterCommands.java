@@ -84,10 +84,10 @@ final class ClusterCommands {
         if (leader == null) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
-        int first = keys.first();
-        int slot = first > 0 && first < arguments.count()
-                ? Slots.slotOf(arguments.address(first), arguments.length(first))
-                : 0;
+        int slot = CommandCommands.keys(keys, arguments, 0).stream()
+                .findFirst()
+                .map(first -> Slots.slotOf(arguments.address(first), arguments.length(first)))
+                .orElse(0);
         throw new SynapException(
                 ErrorCode.MOVED,
                 slot + " " + leader.host() + ":" + leader.ports().resp());
@@ -206,7 +206,7 @@ final class ClusterCommands {
                     reply.bulk(each.host());
                     reply.integer(each.ports().resp());
                     reply.bulk(part.id(each));
-                    reply.array(0);
+                    reply.map(0);
                 }
             }
         }

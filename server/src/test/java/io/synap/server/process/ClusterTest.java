@@ -258,6 +258,11 @@ class ClusterTest {
             assertThat(client.call("READONLY")).isEqualTo("OK");
             assertThat(client.call("CLUSTER", "KEYSLOT", "a")).isEqualTo(15_495L);
             assertThat(client.call("SET", "a", "2")).isEqualTo(new RespClient.ErrorReply("MOVED 15495 " + address));
+            assertThat(client.call("XREADGROUP", "GROUP", "g", "c", "STREAMS", "a", ">"))
+                    .isEqualTo(new RespClient.ErrorReply("MOVED 15495 " + address));
+        }
+        try (Socket socket = send(members.get(other).respPort(), "HELLO 3\r\nCLUSTER SLOTS\r\nQUIT\r\n")) {
+            assertThat(rest(socket)).endsWith("%0\r\n+OK\r\n");
         }
         try (JedisCluster jedis = new JedisCluster(new HostAndPort(
                 "127.0.0.1", members.get((leader + 2) % ClusterProcesses.COUNT).respPort()))) {
@@ -272,6 +277,8 @@ class ClusterTest {
                 }
             });
         }
+        Eventually.until(() -> members.call(other, "CLUSTER", "NODES") instanceof String);
+        assertThat((String) members.call(other, "CLUSTER", "NODES")).doesNotContain(address);
     }
 
     /** The answer; none if the connection was closed, because the outcome is not known. */
