@@ -24,9 +24,9 @@ final class Fragments {
         complete = last;
     }
 
-    /** The rest will not arrive. No other message may follow. */
+    /** The rest will not arrive, if there is any. No other message may follow. */
     void cut() {
-        cut = true;
+        cut = !complete;
     }
 
     boolean isCut() {

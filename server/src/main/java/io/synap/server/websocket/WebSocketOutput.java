@@ -38,6 +38,7 @@ final class WebSocketOutput {
 
         long position = OPEN;
         boolean started;
+        boolean closes;
 
         Part(@Nullable ByteBuf frames, FrameCodec.@Nullable Parts large) {
             this.frames = frames;
@@ -248,7 +249,9 @@ final class WebSocketOutput {
     /** Sends the close frame after all other output. */
     void close(int code, String reason) {
         seal();
-        add(new Part(closeFrame(code, reason), null));
+        Part last = new Part(closeFrame(code, reason), null);
+        last.closes = true;
+        add(last);
     }
 
     private ByteBuf closeFrame(int code, String reason) {
@@ -344,6 +347,9 @@ final class WebSocketOutput {
                     return;
                 }
                 large.close();
+            } else if (head.passed != null && head.passed.isCut() && queue.getLast().closes) {
+                head = skipToClose(queue);
+                continue;
             } else if (head.passed != null && !sendPassed(head.passed)) {
                 return;
             } else if (head.frames != null) {
@@ -358,15 +364,22 @@ final class WebSocketOutput {
         }
     }
 
+    /** No message may follow an unfinished one, but the close frame may (RFC 6455, section 5.4). Returns that frame. */
+    private Part skipToClose(ArrayDeque<Part> queue) {
+        while (!queue.element().closes) {
+            Part dropped = queue.remove();
+            heldBytes -= dropped.bytes();
+            dropped.release();
+        }
+        return queue.element();
+    }
+
     /** Writes the fragments that have arrived, as far as the socket accepts them. Returns true after the last one. */
     private boolean sendPassed(Fragments large) {
         while (large.hasFrames() && context.channel().isWritable()) {
             ByteBuf frame = large.next();
             loop.metrics().sent(0, frame.readableBytes());
             write(frame);
-        }
-        if (large.isCut() && !large.isComplete()) {
-            var _ = context.close();
         }
         return large.isComplete() && !large.hasFrames();
     }

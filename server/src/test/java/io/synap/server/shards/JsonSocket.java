@@ -18,6 +18,7 @@ final class JsonSocket implements WebSocket.Listener, AutoCloseable {
     private final BlockingQueue<String> messages = new LinkedBlockingQueue<>(100_000);
     private final StringBuilder parts = new StringBuilder();
     private final WebSocket socket;
+    private volatile CompletableFuture<Void> awaited = CompletableFuture.completedFuture(null);
 
     JsonSocket(HttpClient http, int port, String path, @Nullable String key) {
         WebSocket.Builder builder = http.newWebSocketBuilder();
@@ -45,6 +46,14 @@ final class JsonSocket implements WebSocket.Listener, AutoCloseable {
         return JsonInput.read(messages.take().getBytes(StandardCharsets.UTF_8));
     }
 
+    /** Reads the first part of a long message, and then nothing until {@link #next}. */
+    void awaitPart() {
+        CompletableFuture<Void> first = new CompletableFuture<>();
+        awaited = first;
+        socket.request(1);
+        first.join();
+    }
+
     @Override
     public void onOpen(WebSocket opened) {
         // Nothing is requested yet.
@@ -56,7 +65,7 @@ final class JsonSocket implements WebSocket.Listener, AutoCloseable {
         if (last) {
             messages.add(parts.toString());
             parts.setLength(0);
-        } else {
+        } else if (!awaited.complete(null)) {
             from.request(1);
         }
         return CompletableFuture.completedFuture(null);

@@ -19,6 +19,7 @@ import io.synap.client.wire.WireEvent;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
 import io.synap.server.LongClusterSuite;
+import io.synap.server.process.RespClient;
 import io.synap.server.value.JsonInput;
 import java.io.IOException;
 import java.net.URI;
@@ -374,7 +375,13 @@ class SocketsAcrossGroupsTest {
     void clientThatWaitsInALostGroupIsDisconnected() throws Exception {
         groups.move("{i}", 2);
         join(client.queues().create("{i}jobs"));
+        try (RespClient writer = groups.connect(2)) {
+            writer.call("AUTH", KEY);
+            // More than the sockets on its way hold.
+            assertThat(writer.call("SETRANGE", "{i}large", "15000000", "x")).isEqualTo(15_000_001L);
+        }
         try (JsonSocket waiting = socket("/ws");
+                JsonSocket reading = socket("/ws");
                 JsonSocket idle = socket("/ws")) {
             waiting.send("queue.receive", "{'queue':'{i}jobs','consumer':'me','wait_ms':30000}");
             for (JsonSocket each : List.of(waiting, idle)) {
@@ -382,7 +389,10 @@ class SocketsAcrossGroupsTest {
                         .isEqualTo("kv.get");
             }
 
+            reading.send("kv.get", "{'key':'{i}large'}");
+            reading.awaitPart();
             groups.stop(2);
+            assertThat(text(reading.next(), "/closed")).isEqualTo("4504");
 
             assertThat(text(waiting.next(), "/closed")).isEqualTo("4504");
             assertThat(text(idle.ask("kv.get", "{'key':'{a}none'}"), "/success"))
