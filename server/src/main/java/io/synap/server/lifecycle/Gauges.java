@@ -59,7 +59,7 @@ final class Gauges {
 
         @Override
         public long keys(int shard) {
-            return engine().shard(shard).keyCount();
+            return engine().shard(shard).isServed() ? engine().shard(shard).keyCount() : 0;
         }
 
         @Override

@@ -49,16 +49,15 @@ final class QueueWiring implements QueueGauges {
 
     private List<QueueReport> page(int shard, byte @Nullable [] after) {
         List<QueueReport> page = new ArrayList<>(STEP);
-        access.lockAny(1L << shard);
         try {
-            for (Queue queue : access.shard(shard).queues().after(after)) {
+            for (Queue queue : access.openAt(shard).queues().after(after)) {
                 if (page.size() == STEP) {
                     break;
                 }
                 page.add(QueueReport.of(queue));
             }
         } finally {
-            access.unlock(1L << shard);
+            access.close();
         }
         return page;
     }

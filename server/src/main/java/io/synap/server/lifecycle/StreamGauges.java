@@ -73,7 +73,10 @@ final class StreamGauges implements MetricSource {
         Map<String, RoomFigures> rooms = new TreeMap<>();
         List<GroupFigures> groups = new ArrayList<>();
         for (int i = 0; i < Slots.SHARDS; i++) {
-            read(engine.shard(i), rooms, groups);
+            // During a move two groups have the data of a shard.
+            if (engine.shard(i).isServed()) {
+                read(engine.shard(i), rooms, groups);
+            }
         }
         room(families, rooms, "stream_buffer_size", "Events in a room.", RoomFigures::length);
         room(families, rooms, "stream_last_offset", "The offset of a room's last event.", RoomFigures::lastOffset);

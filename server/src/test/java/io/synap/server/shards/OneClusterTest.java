@@ -9,6 +9,7 @@ import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.pubsub.SubscribeOptions;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import io.synap.protocol.state.Placement;
 import io.synap.server.Eventually;
 import io.synap.server.LongClusterSuite;
 import io.synap.server.process.RespClient;
@@ -350,13 +351,35 @@ class OneClusterTest {
                 assertThat(client.call("PUBLISH", "news", large)).isEqualTo(0L);
             }
         }
+        assertThat(metrics()).containsPattern("pubsub_dropped_total.reason=.other_group.. [1-9]");
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void metricsShowOnlyTheShardsThatTheGroupServes() throws Exception {
+        groups.stop(2);
+        int shard = TwoGroups.shardOf("leaving");
+        try (RespClient client = groups.connect(1)) {
+            client.call("AUTH", "ann", "password1");
+            client.call("SET", "{leaving}key", "value");
+            client.call("QCREATE", "{leaving}jobs");
+            client.call("XADD", "{leaving}room", "*", "field", "value");
+        }
+        String[] gauges = {
+            "queue_depth.*leaving", "stream_buffer_size.*leaving", "kv_keys_total.shard=." + shard + ".. 1"
+        };
+        assertThat(gauges).allSatisfy(each -> assertThat(metrics()).containsPattern(each));
+        new ShardWriter(groups.node(1)).place(shard, Placement.FIRST, new Placement(Placement.State.LEAVING, 2, 1));
+        assertThat(gauges).allSatisfy(each -> assertThat(metrics()).doesNotContainPattern(each));
+    }
+
+    private static String metrics() throws IOException {
         URL metrics = URI.create("http://127.0.0.1:" + groups.httpPort(1) + "/metrics")
                 .toURL();
         URLConnection scrape = metrics.openConnection();
         scrape.setRequestProperty("Authorization", ADMIN);
         try (InputStream in = scrape.getInputStream()) {
-            assertThat(new String(in.readAllBytes(), StandardCharsets.UTF_8))
-                    .containsPattern("pubsub_dropped_total.reason=.other_group.. [1-9]");
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 }
