@@ -199,8 +199,9 @@ public final class GroupOffice implements AutoCloseable {
         try {
             return CompletableFuture.supplyAsync(() -> answer(in), threads)
                     .whenComplete((answer, failed) -> questions.release());
-        } catch (RejectedExecutionException stopping) {
-            return CompletableFuture.failedFuture(stopping);
+        } catch (RejectedExecutionException noThread) {
+            questions.release();
+            return CompletableFuture.failedFuture(noThread);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.synap.server.lifecycle;
 
 import io.synap.replication.log.AgreedLog;
+import io.synap.replication.log.OperationLog;
 import io.synap.server.Folders;
 import io.synap.server.LateMajority;
 import io.synap.server.command.AccessControl;
@@ -29,6 +30,10 @@ public final class TestServer {
 
     public static Node node(SynapServer server) {
         return server.storage().node();
+    }
+
+    public static OperationLog log(SynapServer server) {
+        return Objects.requireNonNull(server.storage().persistence()).log();
     }
 
     static SynapServer start(SynapConfig config, Clock clock) throws IOException {

@@ -6,9 +6,14 @@ import io.synap.engine.Shard;
 import io.synap.protocol.Slots;
 import io.synap.protocol.state.Placement;
 import io.synap.protocol.state.Placement.State;
+import io.synap.replication.consensus.Group;
+import io.synap.replication.consensus.Member;
 import io.synap.server.Eventually;
+import io.synap.server.lifecycle.TestServer;
+import io.synap.server.node.Node;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -16,6 +21,7 @@ import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -265,5 +271,20 @@ class MovedShardTest {
         assertThat(groups.post(1, "/cluster/add-group", "{\"nodes\":\"" + groups.member(1) + "\"}"))
                 .startsWith("409")
                 .contains("first group");
+    }
+
+    /** An office that is closed refuses a question in the same way as one whose threads are all busy. */
+    @Test
+    void questionWithoutAThreadDoesNotCountAsOpen() {
+        Node node = groups.node(2);
+        var present = node.groups().gathering();
+        Group group = new Group(List.of(Member.parse(groups.member(2))), null);
+        GroupOffice office = new GroupOffice(node, group, TestServer.log(groups.server(2)));
+        node.groups().gathering(present);
+        office.close();
+        for (int i = 0; i < 100; i++) {
+            assertThat(office.answer(ByteBuffer.allocate(0)).exceptionNow())
+                    .isInstanceOf(RejectedExecutionException.class);
+        }
     }
 }
