@@ -28,6 +28,7 @@ import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetSocket;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -35,6 +36,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -306,8 +308,14 @@ final class LeaderRequests {
     }
 
     private static void copy(MultiMap from, Header to) {
+        // The header Connection names further ones.
+        List<String> named = from.getAll(HeaderNames.CONNECTION).stream()
+                .flatMap(each -> Stream.of(each.split(",", -1)))
+                .map(each -> each.strip().toLowerCase(Locale.ROOT))
+                .toList();
         for (Map.Entry<String, String> header : from) {
-            if (!NOT_PASSED_ON.contains(header.getKey().toLowerCase(Locale.ROOT))) {
+            String name = header.getKey().toLowerCase(Locale.ROOT);
+            if (!NOT_PASSED_ON.contains(name) && !named.contains(name)) {
                 to.set(header.getKey(), header.getValue());
             }
         }

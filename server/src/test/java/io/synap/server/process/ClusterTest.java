@@ -191,6 +191,18 @@ class ClusterTest {
     }
 
     @Test
+    void headersAboutTheConnectionAreNotPassedOn() throws IOException {
+        int leader = members.write("a", "1");
+        String request = "GET /api/v1/kv/a HTTP/1.0\r\nHost: localhost\r\nIf-None-Match: *\r\n";
+        try (Socket usual = send(follower(leader).httpPort(), request + "\r\n");
+                Socket named =
+                        send(follower(leader).httpPort(), request + "Connection: close, if-none-MATCH\r\n\r\n")) {
+            assertThat(rest(usual)).startsWith("HTTP/1.0 304");
+            assertThat(rest(named)).startsWith("HTTP/1.0 200");
+        }
+    }
+
+    @Test
     void aScanContinuesOnAnotherMember() throws Exception {
         Set<String> left = new HashSet<>();
         for (int i = 0; i < 500; i++) {
