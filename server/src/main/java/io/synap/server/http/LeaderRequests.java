@@ -3,6 +3,7 @@ package io.synap.server.http;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.node.Leadership.Server;
 import io.synap.server.relay.LeaderRoute;
 import io.synap.server.relay.Tunnel;
@@ -11,6 +12,7 @@ import io.synap.server.tls.PeerTls;
 import io.synap.server.tracing.RequestSpan;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
@@ -26,6 +28,7 @@ import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetSocket;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -33,6 +36,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -241,7 +245,10 @@ final class LeaderRequests {
     }
 
     private void refuse(Exchange exchange, ErrorCode code) {
-        exchange.request().resume();
+        // With HTTP/2, a request that has ended cannot be resumed.
+        if (!exchange.request().isEnded()) {
+            exchange.request().resume();
+        }
         exchange.fail(code, code.message());
         replies.send(exchange);
     }
@@ -301,8 +308,14 @@ final class LeaderRequests {
     }
 
     private static void copy(MultiMap from, Header to) {
+        // The header Connection names further ones.
+        List<String> named = from.getAll(HeaderNames.CONNECTION).stream()
+                .flatMap(each -> Stream.of(each.split(",", -1)))
+                .map(each -> each.strip().toLowerCase(Locale.ROOT))
+                .toList();
         for (Map.Entry<String, String> header : from) {
-            if (!NOT_PASSED_ON.contains(header.getKey().toLowerCase(Locale.ROOT))) {
+            String name = header.getKey().toLowerCase(Locale.ROOT);
+            if (!NOT_PASSED_ON.contains(name) && !named.contains(name)) {
                 to.set(header.getKey(), header.getValue());
             }
         }
@@ -347,10 +360,14 @@ final class LeaderRequests {
                             }
                             if (to.headWritten()) {
                                 // The client sees an incomplete answer.
-                                var _ = to.reset();
+                                exchange.closeConnection();
                                 replies.abandon(exchange);
                             } else {
-                                refuse(exchange, ErrorCode.LEADER_LOST);
+                                // Those of an answer whose body has not arrived.
+                                to.headers().clear();
+                                refuse(
+                                        exchange,
+                                        lost instanceof SynapException own ? own.code() : ErrorCode.LEADER_LOST);
                             }
                         });
     }
@@ -360,11 +377,20 @@ final class LeaderRequests {
         if ("100-continue".equalsIgnoreCase(from.getHeader(HeaderNames.EXPECT))) {
             from.response().writeContinue();
         }
-        if (hasBody(from)) {
-            return to.send(from);
+        if (!hasBody(from)) {
+            from.resume();
+            return to.send();
         }
-        from.resume();
-        return to.send();
+        to.setChunked(!to.headers().contains(HeaderNames.CONTENT_LENGTH));
+        // After a last chunk the leader would take a part of the body for the whole.
+        var _ = from.pipe().endOnFailure(false).to(to);
+        Promise<HttpClientResponse> answer = Promise.promise();
+        to.response().onComplete(answer::tryComplete, answer::tryFail);
+        from.exceptionHandler(broken -> {
+            answer.tryFail(new SynapException(ErrorCode.MALFORMED));
+            var _ = to.reset();
+        });
+        return answer.future();
     }
 
     /** Completes when the client has the answer. */
@@ -380,7 +406,9 @@ final class LeaderRequests {
         if (!isWhole) {
             // The leader has refused a part of the body. The rest is read and dropped, so that the client can read the
             // answer.
-            to.putHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
+            if (exchange.request().version() != HttpVersion.HTTP_2) {
+                to.putHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
+            }
             exchange.request().handler(dropped -> {}).endHandler(ended -> exchange.closeConnection());
             exchange.request().resume();
         }
@@ -389,7 +417,8 @@ final class LeaderRequests {
         if (hasBody && knowsChunks && !to.headers().contains(HeaderNames.CONTENT_LENGTH)) {
             to.setChunked(true);
         }
-        return from.pipeTo(to);
+        // An answer that breaks off must not end as if it were complete.
+        return from.pipe().endOnFailure(false).to(to);
     }
 
     /**

@@ -52,6 +52,7 @@ public final class Leadership {
     private final Map<String, Server> servers = new ConcurrentHashMap<>();
     private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
     private volatile String leading = "";
+    private volatile boolean missed;
     private volatile BooleanSupplier hears = () -> false;
 
     /** @param self the name of this node */
@@ -91,7 +92,12 @@ public final class Leadership {
     /** The leader, if it is another member that can take requests; else null. */
     public @Nullable Server otherLeader() {
         String name = leading;
-        return name.equals(self) ? null : servers.get(name);
+        return missed || name.equals(self) ? null : servers.get(name);
+    }
+
+    /** Sets whether this node has lost contact with the leader, while no other one is named. */
+    public void missesLeader(boolean misses) {
+        missed = misses;
     }
 
     /** Sets how to find out whether this node hears a leader. */
@@ -110,6 +116,7 @@ public final class Leadership {
             // It can have other ports by now, and another pass.
             servers.remove(name);
         }
+        missed = false;
         leading = name == null ? "" : name;
         if (name != null) {
             listeners.forEach(each -> each.accept(name));
@@ -126,9 +133,10 @@ public final class Leadership {
         servers.put(member.name(), member);
     }
 
-    /** The members that have said where they can be reached, by name. */
+    /** This node and the leader, by name. Whether former leaders still run is not known. */
     public List<Server> servers() {
         return servers.values().stream()
+                .filter(each -> each.name().equals(self) || isLeader(each.name()))
                 .sorted(Comparator.comparing(Server::name))
                 .toList();
     }

@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.client.SynapClient;
 import io.synap.server.Eventually;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -22,6 +26,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.JedisCluster;
 import redis.clients.jedis.exceptions.JedisException;
@@ -121,6 +127,81 @@ class ClusterTest {
         }
     }
 
+    private static Socket send(int port, String request) throws IOException {
+        Socket socket = new Socket();
+        // So that the client reads more slowly than the leader writes.
+        socket.setReceiveBufferSize(4_096);
+        socket.setSoTimeout(20_000);
+        socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+        return socket;
+    }
+
+    private static String rest(Socket socket) throws IOException {
+        return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+    }
+
+    private static ServerProcess follower(int leader) {
+        return members.get((leader + 1) % ClusterProcesses.COUNT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anUploadThatBreaksOffStoresNothing(boolean reset) throws IOException {
+        int leader = members.write("a", "old");
+        String head = "PUT /api/v1/kv/a HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n";
+        try (Socket socket = send(follower(leader).httpPort(), head + "Expect: 100-continue\r\n\r\n4\r\nhalf\r\n")) {
+            // The member has a connection to the leader by now.
+            assertThat(socket.getInputStream().read()).isEqualTo('H');
+            if (reset) {
+                socket.setSoLinger(true, 0);
+            } else {
+                socket.getOutputStream().write("no size\r\n".getBytes(StandardCharsets.US_ASCII));
+                assertThat(rest(socket)).contains("MALFORMED");
+            }
+        }
+        members.startMissing();
+        assertThat(members.call(leader, "GET", "a")).isEqualTo("old");
+    }
+
+    @Test
+    void anAnswerThatBreaksOffDoesNotLookComplete() throws IOException {
+        int leader = members.write("a", "1");
+        String request = "GET /api/v1/kv/live?keys=a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+        try (Socket socket = send(follower(leader).httpPort(), request)) {
+            assertThat(socket.getInputStream().read()).isEqualTo('H');
+            members.get(leader).kill();
+            assertThat(rest(socket)).contains(" 200 ", "chunked").doesNotEndWith("\r\n0\r\n\r\n");
+        }
+    }
+
+    @Test
+    void aSlowClientGetsAllThatTheLeaderHasSentBeforeItClosed() throws IOException {
+        String value = "x".repeat(200_000);
+        int leader = members.write("a", value);
+        try (Socket socket = send(follower(leader).respPort(), "GET a\r\n".repeat(40) + "QUIT\r\n")) {
+            int expected = ("$200000\r\n" + value + "\r\n").length() * 40 + "+OK\r\n".length();
+            int bytes = 0;
+            byte[] little = new byte[16];
+            for (int read = 0; read >= 0; read = socket.getInputStream().read(little)) {
+                bytes += read;
+            }
+            assertThat(bytes).isEqualTo(expected);
+        }
+    }
+
+    @Test
+    void headersAboutTheConnectionAreNotPassedOn() throws IOException {
+        int leader = members.write("a", "1");
+        String request = "GET /api/v1/kv/a HTTP/1.0\r\nHost: localhost\r\nIf-None-Match: *\r\n";
+        try (Socket usual = send(follower(leader).httpPort(), request + "\r\n");
+                Socket named =
+                        send(follower(leader).httpPort(), request + "Connection: close, if-none-MATCH\r\n\r\n")) {
+            assertThat(rest(usual)).startsWith("HTTP/1.0 304");
+            assertThat(rest(named)).startsWith("HTTP/1.0 200");
+        }
+    }
+
     @Test
     void aScanContinuesOnAnotherMember() throws Exception {
         Set<String> left = new HashSet<>();
@@ -189,6 +270,11 @@ class ClusterTest {
             assertThat(client.call("READONLY")).isEqualTo("OK");
             assertThat(client.call("CLUSTER", "KEYSLOT", "a")).isEqualTo(15_495L);
             assertThat(client.call("SET", "a", "2")).isEqualTo(new RespClient.ErrorReply("MOVED 15495 " + address));
+            assertThat(client.call("XREADGROUP", "GROUP", "g", "c", "STREAMS", "a", ">"))
+                    .isEqualTo(new RespClient.ErrorReply("MOVED 15495 " + address));
+        }
+        try (Socket socket = send(members.get(other).respPort(), "HELLO 3\r\nCLUSTER SLOTS\r\nQUIT\r\n")) {
+            assertThat(rest(socket)).endsWith("%0\r\n+OK\r\n");
         }
         try (JedisCluster jedis = new JedisCluster(new HostAndPort(
                 "127.0.0.1", members.get((leader + 2) % ClusterProcesses.COUNT).respPort()))) {
@@ -203,6 +289,8 @@ class ClusterTest {
                 }
             });
         }
+        Eventually.until(() -> members.call(other, "CLUSTER", "NODES") instanceof String);
+        assertThat((String) members.call(other, "CLUSTER", "NODES")).doesNotContain(address);
     }
 
     /** The answer; none if the connection was closed, because the outcome is not known. */
