@@ -178,9 +178,9 @@ class ConnectionState extends HalfCloseHandler implements ListedConnection {
      */
     void replied(Future<Void> sent) {}
 
-    /** The leader of the cluster answers the current request. */
-    void passedOn() {
-        isPassedOn = true;
+    /** Sets whether another server of the cluster answers the current request. */
+    void passedOn(boolean toAnother) {
+        isPassedOn = toAnother;
     }
 
     /** The connection closes after the current reply. Requests that have arrived already must not be executed. */

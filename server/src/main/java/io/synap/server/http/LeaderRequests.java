@@ -109,7 +109,7 @@ final class LeaderRequests {
             public void executeHere() {
                 if (!isGone(exchange)) {
                     exchange.request().resume();
-                    here.accept(exchange);
+                    stay(exchange, here);
                 }
             }
 
@@ -162,7 +162,7 @@ final class LeaderRequests {
                     // In a separate task, because the handler may be the caller.
                     vertx.runOnContext(later -> {
                         if (!isGone(exchange)) {
-                            here.accept(exchange);
+                            stay(exchange, here);
                         }
                     });
                 }
@@ -224,11 +224,17 @@ final class LeaderRequests {
     }
 
     private static void leave(Exchange exchange) {
-        exchange.connection.passedOn();
+        exchange.connection.passedOn(true);
         if (exchange.waits()) {
             // A message must not go to a client that may be gone.
             exchange.connection.awaitsOthers();
         }
+    }
+
+    /** This server executes the request after all, so it must end it if the client's permissions change. */
+    private static void stay(Exchange exchange, Consumer<Exchange> here) {
+        exchange.connection.passedOn(false);
+        here.accept(exchange);
     }
 
     private boolean isGone(Exchange exchange) {
