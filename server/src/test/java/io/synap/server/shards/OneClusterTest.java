@@ -307,6 +307,8 @@ class OneClusterTest {
             groups.authorize("Bearer " + credential);
             Eventually.until(() -> !get(2, "/queues").startsWith("401"));
             assertThat(pages(1, "/queues?limit=2", "name")).containsExactly("{far}1");
+            // The cursor is no name that the client may not see.
+            assertThat(get(1, "/queues?limit=2")).contains("\"cursor\":null");
         }
 
         groups.authorize(ADMIN);
