@@ -154,7 +154,7 @@ public enum Suite {
           syncs a write on a majority before it answers. They are measured in turns, A B A B. A figure is the median of
           its rounds, a ratio the median of Synap divided by that of the other server. "At least" is the target: a
           minimum where more is better, a maximum where less is better. CPU is that of all three processes.
-        - Synap gets 75 seconds of load first, because three JVMs compile the same code on these cores. It is several
+        - Synap gets two minutes of load first, because three JVMs compile the same code on these cores. It is several
           times slower during the first minute. The other servers get four seconds, as does Synap with `--quick`.
         - **set**: 50 connections to the leader each set a key that does not exist to 64 bytes, and wait for the answer.
           Synap is sent SET, etcd Put over gRPC; both clients are plain sockets with one thread each. The row fails
