@@ -55,6 +55,6 @@ public final class SynapCluster implements ServerSource {
     /** Each member compiles the same code, and they share the cores. */
     @Override
     public Duration warmUp() {
-        return Duration.ofSeconds(120);
+        return Duration.ofMinutes(2);
     }
 }
