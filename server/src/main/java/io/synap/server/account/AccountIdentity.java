@@ -68,6 +68,12 @@ final class AccountIdentity implements Identity {
     }
 
     @Override
+    public Rights rightsAs(String name) {
+        boolean isChosenName = client.issuer().isEmpty() && name.equals(client.user());
+        return isChosenName ? rights().limit() : Identity.super.rightsAs(name);
+    }
+
+    @Override
     public boolean isValid() {
         return present() != null;
     }

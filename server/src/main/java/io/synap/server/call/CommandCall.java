@@ -137,8 +137,10 @@ public interface CommandCall {
             return by;
         }
         NativeText room = new NativeText();
-        if (!by.userId().isEmpty() && !by.userId().equals(identity().user())) {
-            rights.require(Domain.STREAM, Permission.WRITE, room.set(Requester.userRoom(by.userId())));
+        if (!by.userId().isEmpty()) {
+            identity()
+                    .rightsAs(by.userId())
+                    .require(Domain.STREAM, Permission.WRITE, room.set(Requester.userRoom(by.userId())));
         }
         room.set(Requester.requestRoom(by.requestId()));
         boolean mayWrite = rights.allow(Domain.STREAM, Permission.WRITE, room.address(), room.length());

@@ -37,6 +37,14 @@ public interface Identity {
     Rights rights();
 
     /**
+     * The rights that decide whether it may write in the name of a user. A user needs none for its own name. The name in
+     * the token of an application was chosen by the token's issuer, so the issuer needs them.
+     */
+    default Rights rightsAs(String name) {
+        return name.equals(user()) ? Rights.ALL : rights();
+    }
+
+    /**
      * Whether it may execute commands. It may not if it has not authenticated, or if its account was removed or disabled, or its
      * key or token has expired.
      */

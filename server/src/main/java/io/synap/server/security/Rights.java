@@ -23,8 +23,10 @@ import org.jspecify.annotations.Nullable;
 public final class Rights {
     private static final String USER = "${user}";
     private static final String GLOB_CHARACTERS = "\\*?[]";
-    /** What can stand for other characters in patterns of keys and of channels. A class with an escape or an open range
-     * can go on after its first closing bracket, so all the rest counts as part of it. */
+    /**
+     * What can stand for other characters in patterns of keys and of channels. A class with an escape or an open range
+     * can go on after its first closing bracket, so all the rest counts as part of it.
+     */
     private static final Pattern WILDCARDS = Pattern.compile("\\[[^]\\\\]*(?<!-)]|\\[.*|\\\\.?|[*?>#]", Pattern.DOTALL);
 
     /** The start of names of rooms that can be earlier audit logs, so that they stay hidden after a change of the setting. */
@@ -69,8 +71,8 @@ public final class Rights {
                 for (Grant grant : grants) {
                     Set<Permission> permissions = grant.permissions();
                     boolean holds = permissions.contains(permission) || permissions.contains(Permission.ADMIN);
-                    if (holds && grant.domains().contains(domain) && !(user.isEmpty() && namesUser(grant))) {
-                        everything[index] |= grant.pattern().equals("*") || domain == Domain.ADMIN;
+                    if (holds && appliesTo(grant, domain, user)) {
+                        everything[index] |= grant.pattern().equals("*");
                         globs.add(new Glob(patternFor(grant, user).getBytes(StandardCharsets.UTF_8)));
                     }
                 }
@@ -99,8 +101,17 @@ public final class Rights {
         return allowAll(Domain.ADMIN, Permission.ADMIN) ? this : new Rights(grants, user, limit, administrators);
     }
 
-    private static boolean namesUser(Grant grant) {
-        return grant.pattern().contains(USER);
+    /** The rights that these cannot exceed. */
+    public Rights limit() {
+        return limit == null ? ALL : limit;
+    }
+
+    /** The server itself has no names, so a pattern of names matches nothing of it. */
+    private static boolean appliesTo(Grant grant, Domain domain, String user) {
+        String pattern = grant.pattern();
+        return grant.domains().contains(domain)
+                && (domain != Domain.ADMIN || pattern.equals("*"))
+                && !(user.isEmpty() && pattern.contains(USER));
     }
 
     /** The pattern with the name of the user, in which no character has a special meaning. */

@@ -128,6 +128,9 @@ class PermissionMatrixTest {
 
         assertThat(answer(right, CommandScript.Call.of(create)).path("error").asText())
                 .contains("takes no pattern");
+        // An application can still sign a token with such a grant.
+        String signed = lab.key(List.of(Grant.of("admin:mine*", List.of("*"))), 0);
+        assertThat(code(signed, CommandScript.Call.of("user.list {}"))).isEqualTo("NO_PERMISSION");
     }
 
     @Test
@@ -255,6 +258,34 @@ class PermissionMatrixTest {
         assertThat(answer(other, toAnother).path("error").asText())
                 .isEqualTo("missing permission: write on stream:user_root");
         assertThat(code(right, toAnother)).isEmpty();
+    }
+
+    private static String tokenOfVisitor(String issuer, String names) {
+        String address = "127.0.0.1";
+        return lab.accounts.newToken(
+                lab.accounts.bearer(issuer, address), address, "visitor", AccountLab.granted(names), 60);
+    }
+
+    @Test
+    void aNameInATokenAllowsNoMoreThanItsIssuerMayDo() throws IOException {
+        String reader = lab.key(List.of(Grant.of("stream", List.of("read"))), 0);
+        String join = "{\"command\":\"presence.join\",\"payload\":{\"room\":\"hall\",\"member\":\"visitor\"}}";
+        for (String issuer : List.of(reader, right)) {
+            String login = "Authorization: Bearer " + tokenOfVisitor(issuer, "hall");
+            try (SocketClient client = SocketClient.open(server, "/ws", login)) {
+                client.text(join);
+                assertThat(new String(client.read().payload(), StandardCharsets.UTF_8))
+                        .contains(issuer.equals(reader) ? "write on stream:hall" : "\"success\":true");
+            }
+        }
+
+        result(right, "queue.create {'queue':'other11'}");
+        CommandScript.Call redrive = CommandScript.Call.of("queue.redrive {'queue':'other11','user_id':'visitor'}");
+        assertThat(answer(tokenOfVisitor(other, "other11"), redrive)
+                        .path("error")
+                        .asText())
+                .isEqualTo("missing permission: write on stream:user_visitor");
+        assertThat(code(tokenOfVisitor(right, "other11"), redrive)).isEmpty();
     }
 
     @Test

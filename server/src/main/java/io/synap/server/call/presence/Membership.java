@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.call.CommandCall;
+import io.synap.server.security.Domain;
 import io.synap.server.security.Permission;
 import io.synap.server.value.Fields;
 import io.synap.server.value.NativeText;
@@ -46,8 +47,8 @@ public record Membership(String member, Bytes info) {
      * @throws SynapException NO_PERMISSION
      */
     public Membership checked(CommandCall call, NativeText room) {
-        if (!member.isEmpty() && !member.equals(call.identity().user())) {
-            call.allowed().requireToo(Permission.WRITE, room);
+        if (!member.isEmpty()) {
+            call.identity().rightsAs(member).require(Domain.STREAM, Permission.WRITE, room);
         }
         return this;
     }
