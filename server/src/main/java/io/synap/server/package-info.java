@@ -1,3 +1,4 @@
+/** The server program. {@code cli} reads its arguments, and {@code lifecycle} starts the server. */
 @NullMarked
 package io.synap.server;
 

@@ -39,8 +39,8 @@ final class ConfigReference {
         ```
 
         The variables `SYNAP_CONFIG`, `SYNAP_HOME`, `SYNAP_JAVA_OPTS`, and those of the command line (`SYNAP_SERVER`,
-        `SYNAP_RESP`, `SYNAP_CACERT`, `SYNAP_CERT`, `SYNAP_CERT_KEY`) are not settings. The variables that Kubernetes creates for a
-        service named `synap` or `synap-…` are ignored.
+        `SYNAP_RESP`, `SYNAP_USER`, `SYNAP_PASSWORD`, `SYNAP_KEY`, `SYNAP_CACERT`, `SYNAP_CERT`, `SYNAP_CERT_KEY`) are not settings.
+        The variables that Kubernetes creates for a service named `synap` or `synap-…` are ignored.
 
         ## Change settings of a running server
 

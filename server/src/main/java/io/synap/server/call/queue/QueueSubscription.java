@@ -23,7 +23,6 @@ import io.synap.server.node.ShardWatches;
 import io.synap.server.node.Waiters;
 import io.synap.server.queue.MessageCopies;
 import io.synap.server.queue.QueueCommands;
-import io.synap.server.resp.Command;
 import io.synap.server.socket.TimeSlices;
 import io.synap.server.value.ValueOutput;
 import java.util.List;
