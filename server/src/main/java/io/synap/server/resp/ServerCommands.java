@@ -98,10 +98,7 @@ final class ServerCommands {
         boolean full = max > 0 && shared.node().budget().usedBytes() > max / 10 * 9;
         call.reply()
                 .verbatim(
-                        full
-                                ? "Sam, I detected an issue: more than nine tenths of memory.max are in use.\n"
-                                : "Hi Sam, I can't find any memory issue in your instance. I can only account"
-                                        + " for what occurs on this base.\n");
+                        full ? "More than nine tenths of memory.max are in use.\n" : "No memory problem was found.\n");
     }
 
     private void memoryStatistics(Call call) {

@@ -106,6 +106,9 @@ class ClusterTest {
             assertThat(subscriber.receive()).isEqualTo(List.of("message", "news", "hello"));
             assertThat(publisher.call("SET", "a", "x".repeat(1_000_000))).isEqualTo("OK");
         }
+        try (RespClient administrator = new RespClient(members.get(first).respPort())) {
+            assertThat(administrator.call("ACL", "DELUSER", "nobody")).isEqualTo(0L);
+        }
         try (SynapClient client =
                 SynapClient.connect("127.0.0.1:" + members.get(first).httpPort())) {
             client.kv().blocking().set("b", "by WebSocket");
