@@ -4,6 +4,7 @@ import io.synap.cli.command.Login;
 import io.synap.cli.command.ServerAddress;
 import io.synap.cli.output.JsonReading;
 import io.synap.client.tls.TlsFiles;
+import io.synap.protocol.text.FilePaths;
 import io.synap.replication.backup.Backup;
 import io.synap.replication.files.DiskFiles;
 import io.synap.server.config.HttpConfig;
@@ -36,6 +37,8 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 final class BackupCommand implements Callable<Integer> {
     private static final int UNAUTHORIZED = 401;
+    private static final int FORBIDDEN = 403;
+    private static final String NAME_IT = "; name the server of this folder with --server HOST:PORT";
 
     @Mixin
     private ConfigOptions options = new ConfigOptions();
@@ -56,24 +59,44 @@ final class BackupCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         SynapConfig config = options.load();
-        ServerAddress address =
-                server.or(this::configuredServer).map(ServerAddress::parse).orElseGet(() -> addressOf(config));
-        String name = "backup-" + System.currentTimeMillis();
-        Optional<Path> backup = askServer(address, filesOf(config), name);
-        if (backup.isPresent()) {
-            takeOver(backup.get(), address);
-            return ExitCodes.OK;
+        Path folder = config.persistence().dir().toAbsolutePath().normalize();
+        Optional<String> named = server.or(this::configuredServer);
+        boolean hasData = named.isEmpty() && DataFolders.hasData(folder);
+        boolean isServed = hasData && DataFolders.isInUse(folder);
+        // Any server can answer on the port. Only the default folder may be a leftover in the working folder.
+        boolean isMeant = options.namesData() || isServed || (hasData && !isDefault(config));
+        if (named.isEmpty() && isMeant && !isServed) {
+            return copy(folder);
         }
-        Path stopped = config.persistence().dir();
-        if (server.isPresent() || !Files.isDirectory(stopped)) {
+        ServerAddress address;
+        Optional<Path> backup;
+        try {
+            address = named.map(ServerAddress::parse).orElseGet(() -> addressOf(config));
+            backup = askServer(address, filesOf(config), "backup-" + System.currentTimeMillis());
+        } catch (IllegalArgumentException wrong) {
+            return Failures.print(spec.commandLine().getErr(), "synap: " + wrong.getMessage(), ExitCodes.USAGE);
+        }
+        if (backup.isPresent()) {
+            return takeOver(backup.get(), address, isMeant ? Optional.of(folder) : Optional.empty());
+        }
+        if (isServed) {
+            throw new IOException(folder + " is in use, but no server answers at " + address + NAME_IT);
+        }
+        if (server.isPresent() || !Files.isDirectory(folder)) {
             throw new IOException("no server answers at " + address
-                    + (server.isPresent()
-                            ? ""
-                            : ", and there is no folder "
-                                    + stopped.toAbsolutePath().normalize())
+                    + (server.isPresent() ? "" : ", and there is no folder " + folder)
                     + "; name the server with --server, or the data of a stopped one with --data");
         }
-        System.out.println(Backup.create(stopped, new DiskFiles(), target).describe());
+        return copy(folder);
+    }
+
+    private static boolean isDefault(SynapConfig config) {
+        return config.persistence().dir().normalize().equals(Path.of("data"));
+    }
+
+    private int copy(Path folder) throws IOException {
+        DataFolders.refuseForeign(folder);
+        System.out.println(Backup.create(folder, new DiskFiles(), target).describe());
         return ExitCodes.OK;
     }
 
@@ -91,14 +114,21 @@ final class BackupCommand implements Callable<Integer> {
                 config.tls().http(), http.host().contains(":") ? '[' + http.host() + ']' : http.host(), http.port());
     }
 
-    /** A server with TLS on this machine is recognized by its own certificate. */
+    /** A server with TLS on this machine is recognized by its own certificate; otherwise as by other commands. */
     private static TlsFiles filesOf(SynapConfig config) {
-        return config.tls().http()
-                ? new TlsFiles(Optional.of(config.tls().certificate()), Optional.empty())
-                : TlsFiles.NONE;
+        return new TlsFiles(
+                config.tls().http() ? Optional.of(config.tls().certificate()) : fileIn("SYNAP_CACERT"),
+                fileIn("SYNAP_CERT")
+                        .flatMap(own -> fileIn("SYNAP_CERT_KEY").map(key -> new TlsFiles.Identity(own, key))));
     }
 
-    /** The folder of the backup that a running server has backup; empty if no server answers. */
+    private static Optional<Path> fileIn(String variable) {
+        return Optional.ofNullable(System.getenv(variable))
+                .filter(name -> !name.isBlank())
+                .map(FilePaths::of);
+    }
+
+    /** The folder of the backup that a running server has made; empty if no server answers. */
     private static Optional<Path> askServer(ServerAddress address, TlsFiles files, String name)
             throws IOException, InterruptedException {
         try (HttpClient client =
@@ -107,7 +137,8 @@ final class BackupCommand implements Callable<Integer> {
                     .POST(HttpRequest.BodyPublishers.noBody());
             HttpResponse<String> answer =
                     client.send(Login.of(System.getenv()).addTo(request).build(), HttpResponse.BodyHandlers.ofString());
-            if (answer.statusCode() == UNAUTHORIZED) {
+            if (answer.statusCode() == UNAUTHORIZED
+                    || (answer.statusCode() == FORBIDDEN && answer.body().contains("NO_PERMISSION"))) {
                 throw new IOException("the server at " + address
                         + " needs a login of an administrator: set SYNAP_USER and SYNAP_PASSWORD, or SYNAP_KEY");
             }
@@ -122,18 +153,25 @@ final class BackupCommand implements Callable<Integer> {
         } catch (SSLException refused) {
             throw new IOException(
                     "the certificate of the server at " + address + " is not accepted: " + refused.getMessage()
-                            + "; use a name that it contains, with --server https://NAME:PORT",
+                            + "; name its authority in SYNAP_CACERT, and use a name that it contains, with --server"
+                            + " https://NAME:PORT",
                     refused);
         }
     }
 
-    private void takeOver(Path backup, ServerAddress address) throws IOException {
+    /** @param meant the data folder that the server must have */
+    private int takeOver(Path backup, ServerAddress address, Optional<Path> meant) throws IOException {
         if (!Files.isReadable(backup)) {
             throw new IOException("the server at " + address + " has made the backup in " + backup
                     + ", which cannot be read here; copy it on that machine");
         }
         try {
-            System.out.println(Backup.create(backup, new DiskFiles(), target).describe());
+            Path served = backup.resolve("../..").normalize();
+            if (meant.isPresent() && !(Files.exists(meant.get()) && Files.isSameFile(served, meant.get()))) {
+                throw new IOException(
+                        "the server at " + address + " uses " + served + ", not " + meant.get() + NAME_IT);
+            }
+            return copy(backup);
         } finally {
             deleteFolder(backup);
         }

@@ -79,6 +79,11 @@ final class ConfigOptions {
         return isFirst;
     }
 
+    /** Whether the command line names the data folder. */
+    boolean namesData() {
+        return data != null || sets.stream().anyMatch(set -> set.startsWith("persistence.dir="));
+    }
+
     /** Reads the settings; a short option overrides {@code --set}. */
     SynapConfig load() {
         return loadWithPlaces().config();

@@ -36,6 +36,7 @@ final class DoctorCommand implements Callable<Integer> {
             System.out.println(directory + " is empty: nothing was stored there yet.");
             return ExitCodes.OK;
         }
+        DataFolders.refuseForeign(directory);
         Doctor doctor = new Doctor(new DiskFiles(), Clock.systemUTC(), new SecureRandom());
         Examination found = repair ? doctor.repair(directory) : doctor.examine(directory);
         System.out.println(found.describe());

@@ -24,6 +24,7 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
+        DataFolders.refuseForeign(backup);
         System.out.println(Restore.restore(
                         backup,
                         options.load().persistence().dir(),

@@ -2,6 +2,8 @@ package io.synap.server.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +21,18 @@ final class DoctorCommandTest {
     void anEmptyFolderIsNotDamagedAndStaysEmpty() {
         assertThat(examine(folder)).isEqualTo(ExitCodes.OK);
         assertThat(folder).isEmptyDirectory();
+    }
+
+    @Test
+    void aFolderWithOtherFilesIsNotRepaired() throws IOException {
+        Path letter = Files.writeString(folder.resolve("letter.txt"), "Dear Ann");
+
+        int code = new CommandLine(new SynapCommand())
+                .setExecutionExceptionHandler((failure, line, parsed) -> ExitCodes.FAILED)
+                .execute("doctor", "--repair", "--data", folder.toString());
+
+        assertThat(code).isEqualTo(ExitCodes.FAILED);
+        assertThat(folder.toFile().list()).containsExactly(letter.getFileName().toString());
     }
 
     @Test
