@@ -3,6 +3,8 @@ package io.synap.cli.command;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.tls.TlsFiles;
+import io.synap.protocol.text.FilePaths;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -38,6 +40,8 @@ public final class Connections implements AutoCloseable {
         if (present == null || !servers.equals(endpoints) || !tls.equals(files) || !login.equals(who)) {
             close();
             ServerAddress.firstListening(endpoints);
+            check(files);
+            ClientNotes.install();
             ClientOptions options = new ClientOptions();
             endpoints.forEach(options::endpoint);
             files.authorities().ifPresent(options::certificateAuthority);
@@ -52,6 +56,17 @@ public final class Connections implements AutoCloseable {
             login = who;
         }
         return present.within(deadline);
+    }
+
+    /** The client would try to connect with a wrong file until the deadline. */
+    static void check(TlsFiles files) {
+        try {
+            if (!files.equals(TlsFiles.NONE)) {
+                var _ = files.context();
+            }
+        } catch (IOException wrong) {
+            throw new IllegalArgumentException(FilePaths.explain(wrong), wrong);
+        }
     }
 
     /**

@@ -6,6 +6,8 @@ import io.synap.cli.output.OutputFormat;
 import io.synap.cli.output.Style;
 import io.synap.client.tls.TlsFiles;
 import io.synap.protocol.text.FilePaths;
+import io.synap.protocol.text.NotTextException;
+import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,10 +90,13 @@ final class GlobalOptions {
 
     private static String key(Path file) {
         try {
-            return Files.readString(file).strip();
+            return TextEncoding.read(Files.readAllBytes(file)).strip();
+        } catch (NotTextException binary) {
+            // Without the cause, whose message shows a part of the key.
+            throw new IllegalArgumentException("the key in " + file + " is not text");
         } catch (IOException failed) {
             throw new IllegalArgumentException(
-                    "the key in " + file + " cannot be read: " + failed.getMessage(), failed);
+                    "the key in " + file + " cannot be read: " + FilePaths.reason(failed), failed);
         }
     }
 

@@ -1,33 +1,103 @@
-package io.synap.cli.server;
+package io.synap.cli.command;
 
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.ServerAddress;
 import io.synap.cli.output.JsonReading;
+import io.synap.cli.output.JsonText;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
 import java.io.IOException;
+import java.net.ProtocolException;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Optional;
+import javax.net.ssl.SSLHandshakeException;
 
-/** Plain HTTP requests, for what the server has no command for. Stateless. */
-final class HttpRequests {
+/**
+ * Plain HTTP requests, for commands about a server itself. A member of a cluster answers these itself, also without a
+ * leader, but passes a WebSocket on to its leader. Stateless.
+ */
+public final class HttpRequests {
+    private static final String API = "/api/v1";
+
     private HttpRequests() {}
 
-    /** The response, whatever its status is. */
-    static HttpResponse<String> send(Invocation run, String method, String path, Duration timeout)
-            throws InterruptedException {
-        return send(run, method, path, "", timeout);
+    /** Sends a command by its route if it is about the server itself; empty for all other commands. */
+    static Optional<Value> callIfAboutServer(Invocation run, String command, Value fields) {
+        String route = switch (command) {
+            case "info" -> "GET /info" + query("section", fields.get("section"));
+            case "config.show" -> "GET /config";
+            case "config.reload" -> "POST /config/reload";
+            case "client.list" -> "GET /clients";
+            case "client.kill" -> "DELETE /clients/" + encoded(fields.get("id"));
+            case "replication.info" -> "GET /replication";
+            case "replication.follow", "replication.promote", "cluster.drain", "cluster.remove" ->
+                "POST /" + command.replace('.', '/');
+            default -> "";
+        };
+        if (route.isEmpty()) {
+            return Optional.empty();
+        }
+        String[] parts = route.split(" ", 2);
+        String body = parts[0].equals("POST") ? JsonText.of(fields) : "";
+        return Optional.of(json(run, parts[0], API + parts[1], body, run.deadline()));
     }
 
-    private static HttpResponse<String> send(Invocation run, String method, String path, String json, Duration timeout)
-            throws InterruptedException {
+    private static String query(String name, Value value) {
+        return value.isNull() ? "" : "?" + name + "=" + encoded(value);
+    }
+
+    private static String encoded(Value value) {
+        return URLEncoder.encode(value.textIfAny().orElseGet(() -> JsonText.of(value)), StandardCharsets.UTF_8);
+    }
+
+    /**
+     * The JSON document of a response.
+     *
+     * @throws SynapClientException if the server returned an error
+     */
+    public static Value json(Invocation run, String method, String path, Duration timeout) {
+        return json(run, method, path, "", timeout);
+    }
+
+    /** As {@link #json(Invocation, String, String, Duration)}, for a request with a body. */
+    public static Value json(Invocation run, String method, String path, String body, Duration timeout) {
+        return document(text(run, method, path, body, timeout));
+    }
+
+    /** As {@link #json(Invocation, String, String, String, Duration)}, for any text. */
+    public static String text(Invocation run, String method, String path, String body, Duration timeout) {
+        HttpResponse<String> response = send(run, method, path, body, timeout);
+        if (response.statusCode() < 400) {
+            return response.body();
+        }
+        Value problem = document(response.body());
+        throw SynapClientException.ofServer(
+                problem.get("code").textIfAny().orElse("HTTP_" + response.statusCode()),
+                problem.get("detail").textIfAny().orElse("status " + response.statusCode()));
+    }
+
+    private static Value document(String body) {
+        try {
+            return JsonReading.parse(body);
+        } catch (IllegalArgumentException other) {
+            throw SynapClientException.of(
+                    ClientFault.PROTOCOL_BROKEN,
+                    "the answer is not JSON; a proxy or another program has sent it",
+                    other);
+        }
+    }
+
+    private static HttpResponse<String> send(
+            Invocation run, String method, String path, String json, Duration timeout) {
         ServerAddress address = ServerAddress.firstListening(run.servers());
+        Connections.check(run.tls());
         try (HttpClient client = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .sslContext(run.tls().context())
@@ -39,32 +109,20 @@ final class HttpRequests {
                 request.header("Content-Type", "application/json").method(method, BodyPublishers.ofString(json));
             }
             return client.send(run.login().addTo(request).build(), BodyHandlers.ofString());
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw SynapClientException.of(ClientFault.INTERRUPTED);
         } catch (HttpTimeoutException late) {
             throw SynapClientException.of(ClientFault.DEADLINE_PASSED);
+        } catch (ProtocolException other) {
+            throw SynapClientException.of(ClientFault.NOT_CONNECTED, address + " does not speak HTTP", other);
         } catch (IOException failed) {
-            throw SynapClientException.of(ClientFault.CONNECTION_LOST, String.valueOf(failed.getMessage()), failed);
+            boolean isUnsent = failed instanceof SSLHandshakeException
+                    || String.valueOf(failed.getMessage()).contains("SSL message");
+            throw SynapClientException.of(
+                    isUnsent ? ClientFault.NOT_CONNECTED : ClientFault.CONNECTION_LOST,
+                    address + ": " + failed.getMessage(),
+                    failed);
         }
-    }
-
-    /**
-     * The JSON document of a response.
-     *
-     * @throws SynapClientException if the server returned an error
-     */
-    static Value json(Invocation run, String method, String path, Duration timeout) throws InterruptedException {
-        return json(run, method, path, "", timeout);
-    }
-
-    /** As {@link #json(Invocation, String, String, Duration)}, for a request with a body. */
-    static Value json(Invocation run, String method, String path, String body, Duration timeout)
-            throws InterruptedException {
-        HttpResponse<String> response = send(run, method, path, body, timeout);
-        Value result = JsonReading.parse(response.body());
-        if (response.statusCode() >= 400) {
-            throw SynapClientException.ofServer(
-                    result.get("code").textIfAny().orElse("HTTP_" + response.statusCode()),
-                    result.get("detail").textIfAny().orElse("status " + response.statusCode()));
-        }
-        return result;
     }
 }

@@ -180,7 +180,8 @@ public final class Invocation implements Callable<Integer> {
 
     /** As {@link #call(String)}, with these fields. */
     public Value call(String name, RequestBuilder request) {
-        return await(client().command(name, request.make()));
+        return HttpRequests.callIfAboutServer(this, name, request.scalars())
+                .orElseGet(() -> await(client().command(name, request.make())));
     }
 
     public static <T> T await(CompletionStage<T> stage) {

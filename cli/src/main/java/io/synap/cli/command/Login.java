@@ -19,10 +19,17 @@ public record Login(String user, String secret) {
     static final String PASSWORD = "SYNAP_PASSWORD";
     private static final String KEY = "SYNAP_KEY";
 
+    /** @throws IllegalArgumentException if a key cannot be sent; the message does not contain it */
+    public Login {
+        if (user.isEmpty() && secret.chars().anyMatch(Character::isISOControl)) {
+            throw new IllegalArgumentException("the key has several lines, or other control characters");
+        }
+    }
+
     /** The credentials in environment variables: {@code SYNAP_KEY}, or {@code SYNAP_USER} and {@code SYNAP_PASSWORD}. */
     public static Login of(Map<String, String> environment) {
         String user = environment.getOrDefault(USER, "");
-        String key = environment.getOrDefault(KEY, "");
+        String key = environment.getOrDefault(KEY, "").strip();
         return key.isEmpty() && !user.isEmpty()
                 ? new Login(user, environment.getOrDefault(PASSWORD, ""))
                 : new Login("", key);

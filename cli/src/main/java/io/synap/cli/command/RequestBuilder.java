@@ -1,6 +1,7 @@
 package io.synap.cli.command;
 
 import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,8 +11,10 @@ import java.util.function.Consumer;
 public final class RequestBuilder {
     private final Map<String, Consumer<Arguments>> fields = new LinkedHashMap<>();
     private final Map<String, RequestBuilder> objects = new LinkedHashMap<>();
+    private final Map<String, Value> scalars = new LinkedHashMap<>();
 
     public RequestBuilder text(String name, String value) {
+        scalars.putIfAbsent(name, new Value.Text(value));
         return add(name, request -> request.text(name, value));
     }
 
@@ -20,14 +23,17 @@ public final class RequestBuilder {
     }
 
     public RequestBuilder number(String name, long value) {
+        scalars.putIfAbsent(name, new Value.Whole(value));
         return add(name, request -> request.integer(name, value));
     }
 
     public RequestBuilder flag(String name, boolean value) {
+        scalars.putIfAbsent(name, new Value.Flag(value));
         return add(name, request -> request.flag(name, value));
     }
 
     public RequestBuilder json(String name, String document) {
+        scalars.putIfAbsent(name, new Value.Json(document));
         return add(name, request -> request.json(name, document));
     }
 
@@ -49,6 +55,11 @@ public final class RequestBuilder {
                 name,
                 request -> request.objects(
                         name, values.stream().map(RequestBuilder::make).toList()));
+    }
+
+    /** The fields that are no bytes, lists or objects. */
+    Value scalars() {
+        return new Value.Structure(scalars);
     }
 
     /** An object within the request, created at the first use. */

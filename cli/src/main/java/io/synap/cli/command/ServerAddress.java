@@ -6,26 +6,36 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
+import java.net.URISyntaxException;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Locale;
 
 /** The address of a server. Immutable. */
 public record ServerAddress(boolean secure, String host, int port) {
-    private static final int PORT = 15500;
+    public static final int PORT_DEFAULT = 15500;
+
+    private static final int PORT_MAX = 65_535;
     private static final int PROBE_MILLIS = 3000;
 
     /** @throws IllegalArgumentException if the text is not an address */
     public static ServerAddress parse(String text) {
-        return parse(text, PORT);
+        return parse(text, PORT_DEFAULT);
     }
 
     /** As {@link #parse(String)}, with another default port. */
     public static ServerAddress parse(String text, int portDefault) {
-        URI uri = URI.create(text.contains("://") ? text : "http://" + text);
+        String wrong = "'" + text + "' is not a server address; use host:port";
+        URI uri;
+        try {
+            uri = new URI(text.contains("://") ? text : "http://" + text);
+        } catch (URISyntaxException malformed) {
+            throw new IllegalArgumentException(wrong, malformed);
+        }
         String host = uri.getHost();
-        if (host == null) {
-            throw new IllegalArgumentException("'" + text + "' is not a server address; use host:port");
+        // Java would take a port without a host, such as 15500, for an IP address.
+        if (host == null || uri.getPort() > PORT_MAX || host.matches("[0-9]{2,5}")) {
+            throw new IllegalArgumentException(wrong);
         }
         String scheme = uri.getScheme().toLowerCase(Locale.ROOT);
         return new ServerAddress(

@@ -6,12 +6,17 @@ import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.Invocation;
 import io.synap.cli.command.Parameter;
+import io.synap.cli.command.RequestBuilder;
 import io.synap.cli.command.ServerAddress;
 import io.synap.cli.output.Fields;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
@@ -22,8 +27,8 @@ public final class RespCommands {
     private static final Parameter<String> ADDRESS = Parameter.text(
             "--resp HOST:PORT",
             "",
-            "Address of the Redis protocol, with TLS rediss://HOST:PORT; default: $SYNAP_RESP, then port "
-                    + PORT_DEFAULT + " of the server's host.");
+            "Address of the Redis protocol, with TLS rediss://HOST:PORT; default: $SYNAP_RESP, then that of the"
+                    + " server.");
     private static final Parameter<String> PATTERN = Parameter.text(
                     "[PATTERN]", "", "A pattern such as max*; default: all settings.")
             .withDefault("*");
@@ -121,7 +126,36 @@ public final class RespCommands {
         if (configured.isPresent()) {
             return ServerAddress.parse(configured.get(), PORT_DEFAULT);
         }
-        ServerAddress server = ServerAddress.parse(run.servers().getFirst());
-        return new ServerAddress(false, server.host(), PORT_DEFAULT);
+        ServerAddress first = ServerAddress.parse(run.servers().getFirst());
+        // The default ports belong together, also if the server has no HTTP.
+        return first.port() == ServerAddress.PORT_DEFAULT && !first.secure()
+                ? new ServerAddress(false, first.host(), PORT_DEFAULT)
+                : askServer(run);
+    }
+
+    /** On a machine with several servers, the default port is that of another one. */
+    private static ServerAddress askServer(Invocation run) {
+        ServerAddress server = ServerAddress.firstListening(run.servers());
+        Map<String, String> settings = new HashMap<>();
+        try {
+            run.call("config.show", new RequestBuilder())
+                    .get("settings")
+                    .elements()
+                    .forEach(each -> settings.put(
+                            each.get("name").text(), each.get("value").text()));
+        } catch (SynapClientException refused) {
+            // A user who may only read can still use the default port.
+            if (!refused.is(ErrorCode.NO_PERMISSION)) {
+                throw refused;
+            }
+        }
+        // Behind a proxy or a mapped port, the server's own ports say nothing.
+        boolean isDirect = Integer.toString(server.port()).equals(settings.get("http.port"));
+        return isDirect
+                ? new ServerAddress(
+                        "true".equals(settings.get("tls.resp")),
+                        server.host(),
+                        Integer.parseInt(settings.getOrDefault("resp.port", "0")))
+                : new ServerAddress(false, server.host(), PORT_DEFAULT);
     }
 }

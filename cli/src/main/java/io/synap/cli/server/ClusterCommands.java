@@ -4,6 +4,7 @@ import static io.synap.cli.command.Printer.done;
 
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.HttpRequests;
 import io.synap.cli.command.Invocation;
 import io.synap.cli.command.Parameter;
 import io.synap.client.wire.Value;
@@ -43,7 +44,7 @@ public final class ClusterCommands {
     }
 
     /** Asks over HTTP, because a WebSocket opens only if there is a leader. */
-    private static int status(Invocation run) throws InterruptedException {
+    private static int status(Invocation run) {
         Value status = HttpRequests.json(run, "GET", "/api/v1/cluster", run.deadline());
         List<Value> members = status.get("members").elements();
         boolean led = !status.get("leader").text().isEmpty();

@@ -5,6 +5,7 @@ import static io.synap.cli.command.Printer.result;
 
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.HttpRequests;
 import io.synap.cli.command.Invocation;
 import io.synap.cli.command.Parameter;
 import io.synap.cli.command.Printer;
@@ -79,8 +80,8 @@ public final class ServerCommands {
         return ExitCodes.OK;
     }
 
-    private static int printMetrics(Invocation run) throws InterruptedException {
-        String text = HttpRequests.send(run, "GET", "/metrics", run.deadline()).body();
+    private static int printMetrics(Invocation run) {
+        String text = HttpRequests.text(run, "GET", "/metrics", "", run.deadline());
         if (run.has(RAW)) {
             return Printer.raw(run, text.getBytes(StandardCharsets.UTF_8));
         }

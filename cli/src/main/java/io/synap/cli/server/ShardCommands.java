@@ -4,6 +4,7 @@ import static io.synap.cli.command.Printer.done;
 
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.HttpRequests;
 import io.synap.cli.command.Invocation;
 import io.synap.cli.command.Parameter;
 import io.synap.cli.output.Fields;
@@ -64,13 +65,13 @@ final class ShardCommands {
     }
 
     /** Asks over HTTP, because a WebSocket opens only if there is a leader. */
-    private static List<Value> groups(Invocation run) throws InterruptedException {
+    private static List<Value> groups(Invocation run) {
         return HttpRequests.json(run, "GET", "/api/v1/cluster/groups", run.deadline())
                 .get("groups")
                 .elements();
     }
 
-    private static int list(Invocation run) throws InterruptedException {
+    private static int list(Invocation run) {
         List<Value> groups = groups(run);
         run.output()
                 .rows(
@@ -98,19 +99,19 @@ final class ShardCommands {
                 .make();
     }
 
-    private static int move(Invocation run) throws InterruptedException {
+    private static int move(Invocation run) {
         Value result = move(run, run.get(SHARD), run.get(GROUP));
         run.output().done(result, result.get("changed").flag() ? "the shard has moved" : "the group has it already");
         return ExitCodes.OK;
     }
 
     /** Over HTTP too, which is not interrupted when the leader of the server's group changes. */
-    private static Value move(Invocation run, long shard, long group) throws InterruptedException {
+    private static Value move(Invocation run, long shard, long group) {
         String body = "{\"shard\":" + shard + ",\"group\":" + group + "}";
         return HttpRequests.json(run, "POST", "/api/v1/cluster/move", body, run.deadlineOr(MOVE_TIME_MAX));
     }
 
-    private static int rebalance(Invocation run) throws InterruptedException {
+    private static int rebalance(Invocation run) {
         Map<Integer, List<Integer>> shards = new TreeMap<>();
         for (Value group : groups(run)) {
             int number = (int) group.get("group").integer();

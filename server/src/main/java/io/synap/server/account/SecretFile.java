@@ -1,5 +1,7 @@
 package io.synap.server.account;
 
+import io.synap.protocol.text.NotTextException;
+import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +21,7 @@ public final class SecretFile {
     private SecretFile() {}
 
     /**
-     * Reads a secret without the line feed at its end.
+     * Reads a secret without a byte-order mark, and without the line feed at its end.
      *
      * @throws IOException if the file cannot be read, or the secret has too few characters
      */
@@ -30,7 +32,12 @@ public final class SecretFile {
         if (Files.size(file) > BYTES_MAX) {
             throw new IOException("the file " + file + " is too large to hold only a secret");
         }
-        return checked(Files.readString(file), charsMin, file.toString());
+        try {
+            return checked(TextEncoding.read(Files.readAllBytes(file)), charsMin, file.toString());
+        } catch (NotTextException binary) {
+            // Without the cause, whose message shows a part of the secret.
+            throw new IOException("the secret in " + file + " is not text; 'openssl rand -base64 32' makes one");
+        }
     }
 
     /**
@@ -40,7 +47,7 @@ public final class SecretFile {
      * @throws IOException if the secret has too few characters
      */
     public static String checked(String content, int charsMin, String source) throws IOException {
-        String secret = content.replaceFirst("\\r?\\n$", "");
+        String secret = content.replaceFirst("\\r?\\n?$", "");
         if (secret.length() < charsMin) {
             throw new IOException("the secret in " + source + " has less than " + charsMin + " characters");
         }

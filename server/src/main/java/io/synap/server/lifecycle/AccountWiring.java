@@ -79,14 +79,17 @@ final class AccountWiring {
     }
 
     private static Optional<String> adminKey(AuthConfig auth) throws IOException {
-        if (auth.adminKeyFile().isPresent()) {
-            return Optional.of(SecretFile.read(FilePaths.of(auth.adminKeyFile().get()), Accounts.ADMIN_KEY_CHARS_MIN));
-        }
-        String variable = System.getenv(AuthConfig.ADMIN_KEY_VARIABLE);
-        return variable == null
+        Optional<String> file = auth.adminKeyFile();
+        String key = file.isPresent()
+                ? SecretFile.read(FilePaths.of(file.get()), Accounts.ADMIN_KEY_CHARS_MIN)
+                : System.getenv(AuthConfig.ADMIN_KEY_VARIABLE);
+        // No header can carry white space around a key.
+        return key == null
                 ? Optional.empty()
                 : Optional.of(SecretFile.checked(
-                        variable, Accounts.ADMIN_KEY_CHARS_MIN, "the variable " + AuthConfig.ADMIN_KEY_VARIABLE));
+                        key.strip(),
+                        Accounts.ADMIN_KEY_CHARS_MIN,
+                        file.orElse("the variable " + AuthConfig.ADMIN_KEY_VARIABLE)));
     }
 
     private static String tokenSecret(SynapConfig config, SecureRandom random) throws IOException {

@@ -1,6 +1,8 @@
 package io.synap.server.logging;
 
 import io.synap.protocol.text.FilePaths;
+import io.synap.protocol.text.NotTextException;
+import io.synap.protocol.text.TextEncoding;
 import io.synap.server.config.LoggingConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,7 +28,9 @@ record Authorization(Optional<Path> file) {
         }
         String value;
         try {
-            value = Files.readString(file.get()).strip();
+            value = TextEncoding.read(Files.readAllBytes(file.get())).strip();
+        } catch (NotTextException binary) {
+            value = "";
         } catch (IOException failed) {
             throw new IOException(SETTING + FilePaths.explain(failed), failed);
         }

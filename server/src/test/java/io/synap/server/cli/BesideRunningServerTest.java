@@ -8,6 +8,9 @@ import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -71,6 +74,86 @@ final class BesideRunningServerTest {
         assertThat(code).isZero();
         assertThat(target.resolve("MANIFEST")).exists();
         assertThat(folder.resolve("served/backups")).doesNotExist();
+    }
+
+    /** The message of the failure; empty if there is none. */
+    private static String backup(String target, String data, String port) {
+        AtomicReference<String> message = new AtomicReference<>("");
+        new CommandLine(new SynapCommand())
+                .setExecutionExceptionHandler((failure, line, parsed) -> {
+                    message.set(String.valueOf(failure.getMessage()));
+                    return 1;
+                })
+                .execute(
+                        "backup",
+                        folder.resolve(target).toString(),
+                        "--data",
+                        folder.resolve(data).toString(),
+                        "--http-port",
+                        port);
+        return String.valueOf(message.get());
+    }
+
+    @Test
+    void aBackupOfAFolderIsNeverThatOfAnotherServer() throws IOException {
+        SynapServer other = TestServer.start(config("other", "http.port=0", "resp.port=0"));
+        try (Closeable _ = other::close) {
+            assertThat(backup("of-running", "other", ports.get(0))).contains("served, not " + folder.resolve("other"));
+            assertThat(folder.resolve("of-running")).doesNotExist();
+        }
+        assertThat(backup("of-absent", "absent", ports.get(0))).contains("there is no " + folder.resolve("absent"));
+        assertThat(backup("of-served", "served", ports.get(0))).isEmpty();
+
+        assertThat(backup("of-stopped", "other", ports.get(0))).isEmpty();
+        // A running server takes a snapshot for its backup.
+        assertThat(folder.resolve("of-stopped")).isDirectoryNotContaining("glob:**.snapshot");
+    }
+
+    @Test
+    void theRedisPortIsThatOfTheNamedServer() throws IOException {
+        int port;
+        int respPort;
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                ServerSocket second = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            port = free.getLocalPort();
+            respPort = second.getLocalPort();
+        }
+        SynapServer other = TestServer.start(
+                config("named", "http.port=" + port, "resp.port=" + respPort, "resp.connections_max=77"));
+        try (Closeable _ = other::close) {
+            assertThat(new TypedCommands(port).printed("config get maxclients", ""))
+                    .contains("77");
+        }
+    }
+
+    @Test
+    void keyFilesCanBeSavedByWindows() throws IOException {
+        String key = "the key of the administrator";
+        Path own = Files.writeString(folder.resolve("bom.key"), "\ufeff" + key + " \r\n\r\n");
+        Path typed = Files.writeString(folder.resolve("utf-16.key"), key + "\r\n", StandardCharsets.UTF_16);
+        SynapServer closed =
+                TestServer.start(config("windows", "http.port=0", "resp.port=0", "auth.admin_key_file=" + own));
+        try (Closeable _ = closed::close) {
+            TypedCommands synap =
+                    new TypedCommands(Integer.parseInt(closed.describe().replaceFirst(".*http=\\S+:(\\d+).*", "$1")));
+
+            assertThat(synap.printed("kv set a 1 --key-file " + typed, "")).isEqualTo("OK, version 1\n");
+            assertThat(synap.printed("metrics", "")).startsWith("error: UNAUTHENTICATED");
+        }
+    }
+
+    @Test
+    void wrongAddressesAndFilesAreReportedAtOnce() {
+        TypedCommands synap = new TypedCommands(Integer.parseInt(ports.get(0)));
+
+        assertThat(synap.printed("health --server 127.0.0.1:" + ports.get(1), ""))
+                .contains("does not speak HTTP")
+                .endsWith("exit 4\n");
+        assertThat(synap.printed("health --server localhost:99999", "")).contains("is not a server address");
+        assertThat(synap.printed("health --cacert none.crt", ""))
+                .contains("none.crt: no such file")
+                .endsWith("exit 2\n");
+        assertThat(synap.printed("kv get a --key-file none.key", "")).contains("there is no such file");
     }
 
     @Test

@@ -271,7 +271,7 @@ final class ClientCommandsTest {
         assertThat(synap.printed("info nosuch", ""))
                 .startsWith("error: INVALID_ARGUMENT")
                 .endsWith("exit 2\n");
-        assertThat(synap.printed("clients -o json", "")).contains("\"protocol\":\"websocket\"");
+        assertThat(synap.printed("clients -o json", "")).contains("\"protocol\":\"http\"");
         assertThat(synap.printed("metrics synap_kv_memory", ""))
                 .startsWith("NAME")
                 .contains("type=\"used\"");

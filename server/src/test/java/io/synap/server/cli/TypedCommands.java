@@ -13,11 +13,16 @@ import org.jline.reader.impl.DefaultParser;
 import picocli.CommandLine;
 
 /** Types command lines and reads what they print. Confined to one thread; each line has a connection of its own. */
-final class TypedCommands {
+public final class TypedCommands {
     private final Map<String, String> environment;
 
     TypedCommands(int httpPort, int respPort) {
         environment = Map.of("SYNAP_SERVER", "127.0.0.1:" + httpPort, "SYNAP_RESP", "127.0.0.1:" + respPort);
+    }
+
+    /** Commands that know only the port of HTTP. */
+    public TypedCommands(int httpPort) {
+        environment = Map.of("SYNAP_SERVER", "127.0.0.1:" + httpPort);
     }
 
     /**
@@ -35,7 +40,7 @@ final class TypedCommands {
     }
 
     /** What one line prints, given this on standard input. */
-    String printed(String line, String input) {
+    public String printed(String line, String input) {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         int exit = run(line, input, printed);
         String text = printed.toString(StandardCharsets.UTF_8);

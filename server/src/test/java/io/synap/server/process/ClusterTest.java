@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.SynapClient;
 import io.synap.server.Eventually;
+import io.synap.server.cli.TypedCommands;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -92,6 +93,14 @@ class ClusterTest {
             assertThat(answerOf(waiting)).isNotEqualTo("old");
         }
         members.awaitOnAll("a", "new");
+    }
+
+    @Test
+    void commandsAboutAServerAreAnsweredByTheMemberThatTheyName() {
+        int other = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
+        TypedCommands synap = new TypedCommands(members.get(other).httpPort());
+
+        assertThat(synap.printed("config show cluster.node", "")).containsPattern("cluster.node +n" + other + " ");
     }
 
     @Test

@@ -1,0 +1,28 @@
+package io.synap.cli.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import org.junit.jupiter.api.Test;
+
+final class ClientNotesTest {
+    @Test
+    void aLostConnectionIsOneLineAndARefusedOneNone() {
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        ClientNotes notes = new ClientNotes(new PrintStream(printed, true, StandardCharsets.UTF_8));
+
+        for (String what : List.of("cannot connect to ws://db1", "connection to ws://db1 lost")) {
+            LogRecord line = new LogRecord(Level.WARNING, "{0}; the client keeps trying");
+            line.setParameters(new Object[] {what});
+            notes.publish(line);
+        }
+
+        assertThat(printed.toString(StandardCharsets.UTF_8))
+                .isEqualToIgnoringNewLines("note: connection to ws://db1 lost; the client keeps trying");
+    }
+}
