@@ -4,6 +4,7 @@ import io.synap.protocol.text.FilePaths;
 import io.synap.server.config.ConfigSource;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -95,7 +96,24 @@ final class ConfigOptions {
         add(all, "persistence.dir", data);
         add(all, "http.port", httpPort);
         add(all, "resp.port", respPort);
-        return ConfigSource.of(file, System.getenv(), all).load();
+        ConfigSource source = ConfigSource.of(file, System.getenv(), all);
+        LoadedConfig loaded = source.load();
+        unused(source, loaded.config(), Path.of("")).forEach(text -> System.err.println("synap: warning: " + text));
+        return loaded;
+    }
+
+    /** What the user has probably meant as settings, and what has no effect. */
+    static List<String> unused(ConfigSource source, SynapConfig config, Path workingFolder) {
+        List<String> warnings = new ArrayList<>();
+        for (String name : List.of("config.yaml", "config.yml.txt")) {
+            if (source.file() == null && Files.exists(workingFolder.resolve(name))) {
+                warnings.add(name + " is not read; rename it to config.yml, or use --config " + name);
+            }
+        }
+        if (!config.cluster().enabled() && !config.cluster().nodes().isEmpty()) {
+            warnings.add("cluster.nodes has no effect without cluster.enabled: true");
+        }
+        return warnings;
     }
 
     private static void add(List<String> all, String path, @Nullable Object value) {

@@ -183,7 +183,7 @@ final class Catalogue {
             case Class<?> t when t == boolean.class -> new ValueType.Switch();
             case Class<?> t when t == int.class -> number(setting.range());
             case Class<?> t when t == long.class -> size(setting.range());
-            case Class<?> t when t == String.class -> text(setting.pattern());
+            case Class<?> t when t == String.class -> text(setting);
             case Class<?> t when t == Path.class -> new ValueType.FilePath();
             case Class<?> t
             when t == Map.class ->
@@ -192,16 +192,15 @@ final class Catalogue {
                         ? MapType.LEVELS
                         : MapType.LABELS;
             case Class<?> t when t == List.class -> new ListType(Pattern.compile(setting.pattern()), setting.form());
-            case Class<?> t when t == Optional.class -> ValueType.Auto.text(text(setting.pattern()));
+            case Class<?> t when t == Optional.class -> ValueType.Auto.text(text(setting));
             case Class<?> t when t == OptionalInt.class -> ValueType.Auto.number(number(setting.range()));
             case Class<?> t when t == OptionalLong.class -> ValueType.Auto.size(size(setting.range()));
             default -> throw new IllegalStateException("no setting can be a " + type);
         };
     }
 
-    private static ValueType.Text text(String pattern) {
-        String form = pattern.contains("\\S") ? "a text, not blank" : "a text like " + pattern;
-        return new ValueType.Text(Pattern.compile(pattern), form);
+    private static ValueType.Text text(Setting setting) {
+        return new ValueType.Text(Pattern.compile(setting.pattern()), setting.form());
     }
 
     private static ValueType.WholeNumber number(String range) {

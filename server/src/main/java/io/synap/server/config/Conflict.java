@@ -61,6 +61,8 @@ record Conflict(List<String> paths, String message) {
     private static void listeners(SynapConfig config, List<Conflict> conflicts) {
         HttpConfig http = config.http();
         RespConfig resp = config.resp();
+        withoutPort(conflicts, "http", http.enabled(), http.host());
+        withoutPort(conflicts, "resp", resp.enabled(), resp.host());
         if (http.enabled()
                 && resp.enabled()
                 && http.port() == resp.port()
@@ -68,6 +70,15 @@ record Conflict(List<String> paths, String message) {
                 && overlap(http.host(), resp.host())) {
             conflicts.add(new Conflict(
                     List.of("resp.port", "http.port"), "both are " + http.port() + "; two listeners need two ports"));
+        }
+    }
+
+    private static void withoutPort(List<Conflict> conflicts, String section, boolean enabled, String host) {
+        if (enabled && host.matches("[^:]*:[0-9]+|.*://.*")) {
+            conflicts.add(new Conflict(
+                    List.of(section + ".host"),
+                    "'" + host + "' is more than a name or an IP address; the port is the setting " + section
+                            + ".port"));
         }
     }
 

@@ -48,6 +48,7 @@ public record LoggingConfig(
         @Setting(
                 value = "auto",
                 pattern = "https?://[^\\s@]+",
+                form = "an address that starts with http:// or https://, without a user",
                 about = "Address of the collector, for the outputs http and otlp; auto is what the OTEL_ variables say,"
                         + " for otlp only.")
         Optional<String> url,

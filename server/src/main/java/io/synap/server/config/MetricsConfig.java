@@ -10,6 +10,7 @@ public record MetricsConfig(
         @Setting(
                 value = "synap_",
                 pattern = "[a-zA-Z_][a-zA-Z0-9_]*",
+                form = "letters, digits and underscores, without a digit at the start",
                 about = "Prefix of the names of Synap's metrics.")
         String prefix,
 

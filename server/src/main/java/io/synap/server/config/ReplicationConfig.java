@@ -17,6 +17,7 @@ public record ReplicationConfig(
         @Setting(
                 value = "auto",
                 pattern = "auto|.+:[0-9]{1,5}",
+                form = "HOST:PORT, such as db1:15600",
                 about = "Replication address HOST:PORT of the primary that this server follows; auto for none.")
         Optional<String> follow,
 

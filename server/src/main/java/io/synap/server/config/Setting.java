@@ -21,8 +21,8 @@ import java.lang.annotation.Target;
     /** The regular expression that a text, or each text of a list, must match. */
     String pattern() default "(?s).*\\S.*";
 
-    /** Describes the values of a list. */
-    String form() default "";
+    /** Describes in words what {@link #pattern} allows. */
+    String form() default "a text, not blank";
 
     /** Whether it can be changed while the server runs, see {@link LiveSettings}. */
     boolean live() default false;

@@ -10,6 +10,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.composer.Composer;
@@ -20,6 +21,7 @@ import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 import org.yaml.snakeyaml.parser.ParserImpl;
 import org.yaml.snakeyaml.reader.StreamReader;
@@ -32,6 +34,9 @@ final class YamlSource {
     private final Path file;
     private final Catalogue catalogue;
     private final ConfigLoader loader;
+
+    /** The keys by their paths, because {@code http.port} and {@code port} in {@code http} are one setting. */
+    private final Map<String, Node> seen = new HashMap<>();
 
     YamlSource(Path file, Catalogue catalogue, ConfigLoader loader) {
         this.file = file;
@@ -81,7 +86,6 @@ final class YamlSource {
     }
 
     private void readMapping(MappingNode mapping, String prefix) {
-        Map<String, Node> seen = new HashMap<>();
         for (NodeTuple entry : mapping.getValue()) {
             Node key = entry.getKeyNode();
             if (!(key instanceof ScalarNode name)) {
@@ -89,7 +93,7 @@ final class YamlSource {
                 continue;
             }
             String path = prefix + name.getValue();
-            Node first = seen.putIfAbsent(name.getValue(), key);
+            Node first = seen.putIfAbsent(catalogue.isSection(path) ? prefix + "/" + name.getValue() : path, key);
             if (first != null) {
                 int line = first.getStartMark().getLine() + 1;
                 loader.problem(place(key), path + ": is already set in line " + line);
@@ -102,7 +106,8 @@ final class YamlSource {
     private void readEntry(Node key, String path, Node value) {
         SettingDefinition setting = catalogue.find(path);
         if (setting != null) {
-            loader.accept(place(value), setting, value, textOf(value));
+            Node shown = wrongElement(setting, value).orElse(value);
+            loader.accept(place(shown), setting, value, textOf(shown));
         } else if (!catalogue.isSection(path)) {
             loader.unknown(place(key), path, catalogue.nearestTo(path));
         } else if (value instanceof MappingNode mapping) {
@@ -110,6 +115,16 @@ final class YamlSource {
         } else if (!isNothing(value)) {
             loader.problem(place(value), path + ": expected a section with settings, found " + textOf(value));
         }
+    }
+
+    /** The first element that a list does not allow. */
+    private static Optional<Node> wrongElement(SettingDefinition setting, Node value) {
+        return setting.type() instanceof ListType type && value instanceof SequenceNode list
+                ? list.getValue().stream()
+                        .filter(each -> !(each instanceof ScalarNode text
+                                && type.element().matcher(text.getValue()).matches()))
+                        .findFirst()
+                : Optional.empty();
     }
 
     /** Whether all settings of a section are commented out. */

@@ -3,12 +3,16 @@ package io.synap.server.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.text.FilePaths;
+import io.synap.server.config.ConfigSource;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
@@ -38,6 +42,17 @@ final class ServerProgramTest {
             })
     void theParserExplainsAllElse(String words) {
         assertThat(ConfigOptions.of(List.of(words.split(" ", -1)))).isEmpty();
+    }
+
+    @Test
+    void settingsWithoutAnEffectGetAWarning(@TempDir Path folder) throws IOException {
+        ConfigSource source = new ConfigSource(null, Map.of(), List.of("cluster.nodes=[n1@127.0.0.1:15700]"));
+        Files.createFile(folder.resolve("config.yaml"));
+
+        assertThat(ConfigOptions.unused(source, source.load().config(), folder))
+                .containsExactly(
+                        "config.yaml is not read; rename it to config.yml, or use --config config.yaml",
+                        "cluster.nodes has no effect without cluster.enabled: true");
     }
 
     @Test

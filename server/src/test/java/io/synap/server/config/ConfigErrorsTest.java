@@ -117,6 +117,20 @@ class ConfigErrorsTest {
     void duplicateKeyIsAProblem() throws IOException {
         assertThat(fileProblems("http:\n  port: 1\n  host: localhost\n  port: 1\n"))
                 .containsExactly("synap.yml:4:3: http.port: is already set in line 2");
+        assertThat(fileProblems("http.port: 1\nhttp:\n  port: 2\n"))
+                .containsExactly("synap.yml:3:3: http.port: is already set in line 1");
+    }
+
+    @Test
+    void anAddressInTheWrongFormIsExplainedInWords() {
+        assertThat(setProblems("http.host=localhost:15500"))
+                .singleElement()
+                .asString()
+                .endsWith("the setting http.port");
+        assertThat(setProblems("replication.follow=db1"))
+                .singleElement()
+                .asString()
+                .endsWith("HOST:PORT, such as db1:15600");
     }
 
     @Test
@@ -136,7 +150,7 @@ class ConfigErrorsTest {
         String allowed = "is not allowed; allowed: a list of loopback and of origins as browsers send them,"
                 + " such as [loopback, https://app.example.com, https://*.example.org]";
         assertThat(fileProblems("http:\n  allowed_origins: ['*']\n"))
-                .containsExactly("synap.yml:2:20: http.allowed_origins: '[…]' " + allowed);
+                .containsExactly("synap.yml:2:21: http.allowed_origins: '*' " + allowed);
         for (String wrong : List.of(
                 "*",
                 "null",
@@ -170,7 +184,7 @@ class ConfigErrorsTest {
     void prefixThatIsNoNameIsAProblem() {
         assertThat(setProblems("metrics.prefix=a-b"))
                 .containsExactly("--set metrics.prefix=a-b: metrics.prefix: 'a-b' is not allowed;"
-                        + " allowed: a text like [a-zA-Z_][a-zA-Z0-9_]*");
+                        + " allowed: letters, digits and underscores, without a digit at the start");
     }
 
     @Test
