@@ -7,7 +7,6 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.limit.Limit;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,6 +14,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Clients that wait for a message in a queue or for a new event in a room, in order of arrival. Thread-safe.
@@ -36,6 +37,9 @@ public final class Waiters {
     /** The maximum memory of all waiters in bytes. A single command can name hundreds of thousands of rooms. */
     static final long BYTES_MAX = 32L * 1024 * 1024;
 
+    /** How many waiters of a queue are woken in a row at most; each of them wakes another if messages are left. */
+    static final int WOKEN_MAX = 64;
+
     /** Tells which queues have messages; called without a lock. */
     interface Stock {
         /** Whether a queue has a message that can be received. */
@@ -44,9 +48,61 @@ public final class Waiters {
 
     private record Name(Family.Kind kind, Bytes bytes, int shard) {}
 
+    /** A waiter in the line of one name. Its links are guarded by the name's entry in the map. */
+    private static final class Place {
+        final Name name;
+        final Waiter waiter;
+
+        @Nullable
+        Place before;
+
+        @Nullable
+        Place behind;
+
+        Place(Name name, Waiter waiter) {
+            this.name = name;
+            this.waiter = waiter;
+        }
+    }
+
+    /** The waiters for one name, linked so that each can leave without a search. Guarded by its entry in the map. */
+    private static final class Line {
+        @Nullable
+        Place first;
+
+        @Nullable
+        Place last;
+
+        Line add(Place place) {
+            link(last, place);
+            link(place, null);
+            return this;
+        }
+
+        /** Returns null if nobody is left. */
+        @Nullable
+        Line remove(Place place) {
+            link(place.before, place.behind);
+            return first == null ? null : this;
+        }
+
+        private void link(@Nullable Place before, @Nullable Place behind) {
+            if (before == null) {
+                first = behind;
+            } else {
+                before.behind = behind;
+            }
+            if (behind == null) {
+                last = before;
+            } else {
+                behind.before = before;
+            }
+        }
+    }
+
     private final Stock stock;
 
-    private final ConcurrentHashMap<Name, ArrayDeque<Waiter>> lists = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Name, Line> lines = new ConcurrentHashMap<>();
     /** The number of waiters by shard, so that a change of a shard without waiters costs one read. */
     private final AtomicIntegerArray counts = new AtomicIntegerArray(Slots.SHARDS);
 
@@ -84,12 +140,9 @@ public final class Waiters {
         Waiter waiter = new Waiter(loop, attempt, more);
         for (byte[] bytes : names) {
             Name name = new Name(kind, Bytes.of(bytes), Slots.shardOf(bytes));
-            waiter.names.add(name);
-            lists.compute(name, (same, list) -> {
-                ArrayDeque<Waiter> waiting = list == null ? new ArrayDeque<>() : list;
-                waiting.add(waiter);
-                return waiting;
-            });
+            Place place = new Place(name, waiter);
+            waiter.places.add(place);
+            lines.compute(name, (same, line) -> (line == null ? new Line() : line).add(place));
             counts.incrementAndGet(name.shard);
         }
         return waiter;
@@ -104,52 +157,44 @@ public final class Waiters {
 
     /** Wakes all waiters for names in a shard. Called under its lock. */
     void wakeAll(int shard) {
-        for (Name name : lists.keySet()) {
+        for (Name name : lines.keySet()) {
             if (name.shard == shard) {
-                lists.computeIfPresent(name, (same, list) -> {
-                    list.forEach(Waiter::wake);
-                    return list;
-                });
+                wake(name, line -> wakeEach(line.first));
             }
         }
     }
 
     private void wake(Name name) {
+        wake(name, name.kind == Family.Kind.QUEUE ? line -> wakeOne(line.first) : line -> wakeEach(line.first));
+    }
+
+    private void wake(Name name, Consumer<Line> waking) {
         // Within compute, so that no waiter is added or removed at the same time; waking only adds a task to an event
         // loop.
-        lists.computeIfPresent(name, (same, list) -> {
-            for (Waiter waiter : list) {
-                if (waiter.wake() && name.kind == Family.Kind.QUEUE) {
-                    break;
-                }
-            }
-            return list;
+        lines.computeIfPresent(name, (same, line) -> {
+            waking.accept(line);
+            return line;
         });
     }
 
-    /** Wakes the next waiter after one that left a message. */
-    private void wakeBehind(Waiter waiter, Name name) {
-        lists.computeIfPresent(name, (same, list) -> {
-            boolean behind = false;
-            for (Waiter each : list) {
-                if (behind && each.wake()) {
-                    break;
-                }
-                behind |= each == waiter;
-            }
-            return list;
-        });
+    private static void wakeEach(@Nullable Place first) {
+        for (Place place = first; place != null; place = place.behind) {
+            var _ = place.waiter.wake();
+        }
+    }
+
+    private static void wakeOne(@Nullable Place first) {
+        Place place = first;
+        for (int woken = 0; woken < WOKEN_MAX && place != null && !place.waiter.wake(); woken++) {
+            place = place.behind;
+        }
     }
 
     private void remove(Waiter waiter) {
         bytes.addAndGet(-waiter.bytes);
-        for (Name name : waiter.names) {
-            lists.computeIfPresent(name, (same, list) -> {
-                if (list.remove(waiter)) {
-                    counts.decrementAndGet(name.shard);
-                }
-                return list.isEmpty() ? null : list;
-            });
+        for (Place place : waiter.places) {
+            lines.computeIfPresent(place.name, (same, line) -> line.remove(place));
+            counts.decrementAndGet(place.name.shard);
         }
     }
 
@@ -157,7 +202,7 @@ public final class Waiters {
     public final class Waiter {
         private final Executor loop;
         private final BooleanSupplier attempt;
-        private final List<Name> names = new ArrayList<>(1);
+        private final List<Place> places = new ArrayList<>(1);
         private final long bytes;
         /** Whether an attempt is scheduled on the loop; guarded by this. */
         private boolean woken;
@@ -189,13 +234,14 @@ public final class Waiters {
          * Waiters#add}.
          */
         public void requeue() {
-            for (Name name : names) {
-                lists.computeIfPresent(name, (same, list) -> {
-                    if (list.remove(this)) {
-                        list.add(this);
-                    }
-                    return list;
-                });
+            for (Place place : places) {
+                Name name = place.name;
+                if (!over) {
+                    lines.computeIfPresent(name, (same, line) -> {
+                        var _ = line.remove(place);
+                        return line.add(place);
+                    });
+                }
                 if (name.kind == Family.Kind.QUEUE && stock.hasReady(name.shard, name.bytes.toArray())) {
                     Waiters.this.wake(name);
                 }
@@ -213,7 +259,8 @@ public final class Waiters {
             over = true;
             remove(this);
             // There may be more messages, or this waiter was woken for one that it does not take now.
-            for (Name name : names) {
+            for (Place place : places) {
+                Name name = place.name;
                 if (name.kind == Family.Kind.QUEUE && count(name.shard) > 0) {
                     Waiters.this.wake(name);
                 }
@@ -242,9 +289,10 @@ public final class Waiters {
         }
 
         private void passOn() {
-            for (Name name : names) {
+            for (Place place : places) {
+                Name name = place.name;
                 if (name.kind == Family.Kind.QUEUE && stock.hasReady(name.shard, name.bytes.toArray())) {
-                    wakeBehind(this, name);
+                    Waiters.this.wake(name, _ -> wakeOne(place.behind));
                 }
             }
         }

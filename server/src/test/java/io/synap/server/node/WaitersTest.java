@@ -29,6 +29,33 @@ final class WaitersTest {
     private int messages;
 
     @Test
+    void aBurstWakesFewWaitersAtOnceAndServesAll() {
+        for (int i = 0; i < 1_000; i++) {
+            wait("w" + i, JOBS);
+        }
+        for (; messages < 1_000; messages++) {
+            waiters.ready(Slots.shardOf(JOBS), Kind.QUEUE, JOBS);
+        }
+        assertThat(loop).hasSize(Waiters.WOKEN_MAX);
+        run();
+        assertThat(served).hasSize(1_000).startsWith("w0", "w1").endsWith("w999");
+    }
+
+    @Test
+    void waitersLeaveFromEveryPlaceOfTheLine() {
+        List<Waiters.Waiter> all = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            all.add(wait("w" + i, JOBS));
+        }
+        List.of(4, 2, 0, 2).forEach(place -> all.get(place).cancel());
+        all.get(2).requeue();
+        wait("last", JOBS);
+        publish(JOBS, 5);
+        assertThat(served).containsExactly("w1", "w3", "last");
+        assertThat(waiters.count(Slots.shardOf(JOBS))).isZero();
+    }
+
+    @Test
     void whoWaitedLongestIsServedFirst() {
         wait("one", JOBS);
         wait("two", JOBS);
