@@ -1,6 +1,9 @@
 package io.synap.server.pubsub;
 
 import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +18,12 @@ final class PatternSubscribers {
     private final long number;
 
     private volatile @Nullable LocalSubscriptions[] loops = {};
-    private volatile QueueGroup[] groups = NO_GROUPS;
+
+    /** Null until there is a group; guarded by this. */
+    private @Nullable Map<String, QueueGroup> groupsByName;
+
+    /** The same groups for publishers; null after a change, until the next message. */
+    private volatile QueueGroup @Nullable [] groups = NO_GROUPS;
     /** Subscriptions outside groups. */
     private volatile int single;
     /** All subscriptions. */
@@ -45,7 +53,15 @@ final class PatternSubscribers {
     }
 
     QueueGroup[] groups() {
-        return groups;
+        QueueGroup[] known = groups;
+        return known != null ? known : listGroups();
+    }
+
+    private synchronized QueueGroup[] listGroups() {
+        QueueGroup[] all =
+                groupsByName == null ? NO_GROUPS : groupsByName.values().toArray(NO_GROUPS);
+        groups = all;
+        return all;
     }
 
     /** By the loop's index; null for a loop without subscriptions. */
@@ -72,17 +88,19 @@ final class PatternSubscribers {
         return made;
     }
 
-    QueueGroup group(String name) {
-        for (QueueGroup each : groups) {
-            if (each.name().equals(name)) {
-                return each;
-            }
+    synchronized QueueGroup group(String name) {
+        if (groupsByName == null) {
+            groupsByName = new LinkedHashMap<>(2);
         }
-        QueueGroup made = new QueueGroup(pattern, name);
-        QueueGroup[] more = Arrays.copyOf(groups, groups.length + 1);
-        more[more.length - 1] = made;
-        groups = more;
-        return made;
+        return groupsByName.computeIfAbsent(name, _ -> {
+            groups = null;
+            return new QueueGroup(pattern, name);
+        });
+    }
+
+    private synchronized void forget(QueueGroup group) {
+        Objects.requireNonNull(groupsByName).remove(group.name());
+        groups = null;
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the index's lock.
@@ -109,7 +127,7 @@ final class PatternSubscribers {
         } else {
             group.remove(subscription);
             if (group.count() == 0) {
-                groups = Arrays.stream(groups).filter(each -> each != group).toArray(QueueGroup[]::new);
+                forget(group);
             }
         }
         count--;

@@ -135,7 +135,7 @@ public final class PubSubLoop {
 
     private void removeNow(Subscription subscription) {
         LocalSubscriptions here = subscription.subscribers().of(this);
-        if (here != null) {
+        if (here != null && subscription.queueGroup() == null) {
             here.remove(subscription);
         }
     }

@@ -1,19 +1,19 @@
 package io.synap.server.pubsub;
 
-import java.util.Arrays;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Subscriptions to one pattern that share its messages: one of them receives each message. Thread-safe; changed under the
- * lock of {@link SubscriptionIndex}. Each change copies the list, so groups should be small.
+ * Subscriptions to one pattern that share its messages: one of them receives each message. Thread-safe.
  */
 final class QueueGroup {
-    private static final Subscription[] NOBODY = {};
-
     private final String name;
-    private final AtomicInteger turn = new AtomicInteger();
-    private volatile Subscription[] members = NOBODY;
+
+    /** Guarded by this, as is the turn. Each member knows its place. */
+    private final List<Subscription> members = new ArrayList<>(1);
+
+    private int turn;
 
     private final Pattern pattern;
 
@@ -31,28 +31,31 @@ final class QueueGroup {
         return pattern.kind() + " " + pattern.length() + " " + pattern.latin1() + name;
     }
 
-    int count() {
-        return members.length;
+    synchronized int count() {
+        return members.size();
     }
 
-    void add(Subscription member) {
-        Subscription[] more = Arrays.copyOf(members, members.length + 1);
-        more[more.length - 1] = member;
-        members = more;
+    synchronized void add(Subscription member) {
+        member.place(members.size());
+        members.add(member);
     }
 
-    void remove(Subscription member) {
-        members = Arrays.stream(members).filter(each -> each != member).toArray(Subscription[]::new);
+    synchronized void remove(Subscription member) {
+        Subscription last = members.removeLast();
+        if (last != member) {
+            last.place(member.place());
+            members.set(member.place(), last);
+        }
+        member.place(-1);
     }
 
     /** Selects the next subscription, preferably one with room in its buffer; null if none accepts the message. */
     @Nullable
-    Subscription choose(Message message) {
-        Subscription[] present = members;
-        int first = Math.floorMod(turn.getAndIncrement(), Math.max(1, present.length));
+    synchronized Subscription choose(Message message) {
+        int first = Math.floorMod(turn++, Math.max(1, members.size()));
         Subscription second = null;
-        for (int i = 0; i < present.length; i++) {
-            Subscription each = present[(first + i) % present.length];
+        for (int i = 0; i < members.size(); i++) {
+            Subscription each = members.get((first + i) % members.size());
             if (each.takes(message)) {
                 if (!each.subscriber().isFull()) {
                     return each;

@@ -11,7 +11,7 @@ public final class Subscription {
     private final long since;
     /** Written on the subscriber's event loop. */
     private volatile boolean closed;
-    /** The index in {@link LocalSubscriptions}; owned by the event loop. */
+    /** The index in {@link LocalSubscriptions} or in its {@link QueueGroup}, which owns it. */
     private int place = -1;
 
     Subscription(LocalSubscriber member, PatternSubscribers subscribers, @Nullable QueueGroup group, long since) {

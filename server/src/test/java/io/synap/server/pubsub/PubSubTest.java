@@ -116,6 +116,22 @@ class PubSubTest {
     }
 
     @Test
+    void membersLeaveAGroupAfterTheOtherSubscribersOfItsPattern() {
+        Pattern jobs = Pattern.levels("jobs");
+        List<Reader> readers = List.of(new Reader(first), new Reader(first), new Reader(first));
+        List<Subscription> members =
+                readers.stream().map(each -> subscribe(each, jobs, "workers")).toList();
+        unsubscribe(subscribe(new Reader(first), jobs, null));
+        unsubscribe(members.get(0));
+        unsubscribe(members.get(2));
+        assertThat(publish(first, "jobs", "1")).isEqualTo(1);
+        unsubscribe(subscribe(new Reader(first), jobs, "others"));
+        assertThat(publish(first, "jobs", "2")).isEqualTo(1);
+        settle();
+        assertThat(readers.get(1).got).containsExactly("jobs 1", "jobs 2");
+    }
+
+    @Test
     void everySubscriptionThatMatchesGetsTheMessage() {
         Reader reader = new Reader(first);
         subscribe(reader, Pattern.channel(bytes("a.b")), null);
