@@ -3,6 +3,7 @@ package io.synap.protocol.resp;
 import io.synap.protocol.memory.Memory;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * A pattern as in Redis' KEYS: {@code ?} matches one byte, {@code *} any number, {@code [a-z]}, {@code [^a]}, and a
@@ -28,6 +29,15 @@ public final class Glob {
             }
         }
         return true;
+    }
+
+    /** The bytes before its first special character, with which every matching text starts. */
+    public byte[] prefix() {
+        int end = 0;
+        while (end < pattern.length && "*?[\\".indexOf(pattern[end]) < 0) {
+            end++;
+        }
+        return Arrays.copyOf(pattern, end);
     }
 
     /** Whether an ASCII text matches. */

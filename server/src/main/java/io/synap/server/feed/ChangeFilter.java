@@ -32,6 +32,13 @@ public final class ChangeFilter {
                 .toList();
     }
 
+    /** Every name that matches starts with one of these. */
+    List<byte[]> prefixes() {
+        return patterns.isEmpty()
+                ? List.of(new byte[0])
+                : patterns.stream().map(Glob::prefix).toList();
+    }
+
     boolean matches(OperationChanges what) {
         if (!families.contains(what.family())) {
             return false;

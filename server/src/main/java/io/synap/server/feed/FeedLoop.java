@@ -55,7 +55,7 @@ final class FeedLoop implements Runnable {
     /** Readers with a follower of their own. */
     private final ArrayList<FeedReader> catching = new ArrayList<>();
     /** Readers that share the follower at the end of the log. */
-    private final ArrayList<FeedReader> live = new ArrayList<>();
+    private final LiveReaders live = new LiveReaders();
 
     private @Nullable LogFollower tail;
     private @Nullable Access access;
@@ -180,7 +180,7 @@ final class FeedLoop implements Runnable {
     /** Notifies readers whose deadline has passed; returns the time until the next deadline. */
     private long timeUp(long now) {
         long rest = Long.MAX_VALUE;
-        for (List<FeedReader> group : List.of(catching, live, List.copyOf(queued))) {
+        for (List<FeedReader> group : List.of(catching, live.all(), List.copyOf(queued))) {
             for (FeedReader each : group) {
                 long deadline = each.deadlineNanos();
                 if (deadline == Long.MAX_VALUE) {
@@ -216,11 +216,11 @@ final class FeedLoop implements Runnable {
         } catch (LogTrimmedException overtaken) {
             // The shared follower is a whole segment behind. Its readers catch up separately, or learn of the gap.
             SequenceVector place = follower.position();
-            live.forEach(each -> leave(each, place));
-            queued.addAll(live);
-            live.clear();
+            live.all().forEach(each -> leave(each, place));
+            queued.addAll(live.all());
+            live.removeIf(_ -> true);
         } catch (IOException | IllegalStateException broken) {
-            live.forEach(each -> fail(each, broken));
+            live.all().forEach(each -> fail(each, broken));
         }
         flushLive(follower);
         return atEnd || live.isEmpty();
@@ -229,8 +229,7 @@ final class FeedLoop implements Runnable {
     private void deliver(OperationChanges what, LogFollower follower) {
         boolean anyFull = false;
         while (what.next()) {
-            for (int i = 0; i < live.size(); i++) {
-                FeedReader each = live.get(i);
+            for (FeedReader each : what.named() ? live.candidates(what.name(), what.nameLength()) : live.all()) {
                 if (each.offer(what)) {
                     changes.increment();
                     anyFull |= each.isFull();
@@ -283,7 +282,7 @@ final class FeedLoop implements Runnable {
             return;
         }
         SequenceVector place = follower.position();
-        for (FeedReader each : live) {
+        for (FeedReader each : live.all()) {
             leave(each, place);
         }
     }

@@ -16,11 +16,23 @@ abstract class FeedReader {
     private SequenceVector position;
     private @Nullable LogFollower follower;
     private volatile long read;
+    private long lastSearch;
 
     FeedReader(ChangeFilter filter, SequenceVector position) {
         this.filter = filter;
         this.position = position;
         this.read = position.total();
+    }
+
+    final ChangeFilter filter() {
+        return filter;
+    }
+
+    /** Whether the search with this number has not found the reader before, by another of its patterns. */
+    final boolean isFirstFoundBy(long search) {
+        boolean first = lastSearch != search;
+        lastSearch = search;
+        return first;
     }
 
     /** Adds a change if the filter matches; returns whether it does. */
