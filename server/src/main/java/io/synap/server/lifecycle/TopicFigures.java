@@ -4,13 +4,17 @@ import io.synap.engine.topic.GroupState;
 import io.synap.engine.topic.TopicState;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.NameText;
+import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.server.node.Node;
 import io.synap.server.telemetry.TopicGauges;
 import io.synap.server.topic.ExclusiveGroups;
 import io.synap.server.topic.PartitionState;
 import io.synap.server.topic.TopicCommands;
 import io.synap.server.topic.TopicLimits;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +48,7 @@ final class TopicFigures implements TopicGauges {
     @Override
     public void groups(Consumer<Group> action) {
         ExclusiveGroups groups = commands().groups();
+        Map<Bytes, List<@Nullable PartitionState>> topics = new HashMap<>();
         each(after -> groups.names(after, PAGE), name -> {
             GroupState group = groups.find(name);
             if (group != null) {
@@ -51,16 +56,29 @@ final class TopicFigures implements TopicGauges {
                         NameText.of(name),
                         NameText.of(group.sourceName()),
                         group.members().size(),
-                        lag(groups, group),
+                        lag(
+                                group,
+                                group.source() == Source.TOPIC
+                                        ? topics.computeIfAbsent(group.sourceName(), _ -> partitions(groups, group))
+                                        : partitions(groups, group)),
                         group.committed()));
             }
         });
     }
 
-    private static long lag(ExclusiveGroups groups, GroupState group) {
-        long lag = 0;
+    private static List<@Nullable PartitionState> partitions(ExclusiveGroups groups, GroupState group) {
+        List<@Nullable PartitionState> partitions = new ArrayList<>();
         for (int partition = 0; partition < group.partitions(); partition++) {
-            PartitionState state = groups.findPartition(group, partition);
+            partitions.add(groups.findPartition(group, partition));
+        }
+        return partitions;
+    }
+
+    /** @param partitions shared by the groups of a topic, which can have been created again meanwhile */
+    private static long lag(GroupState group, List<@Nullable PartitionState> partitions) {
+        long lag = 0;
+        for (int partition = 0; partition < Math.min(group.partitions(), partitions.size()); partition++) {
+            PartitionState state = partitions.get(partition);
             lag += state == null ? 0 : state.lag(group.committed().get(partition));
         }
         return lag;

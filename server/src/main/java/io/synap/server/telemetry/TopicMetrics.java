@@ -1,9 +1,9 @@
 package io.synap.server.telemetry;
 
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
-import java.util.function.ToLongFunction;
+import java.util.function.Supplier;
 
 /**
  * The metrics of topics and exclusive groups. Called by the scraping thread. The first series of a family have their
@@ -26,47 +26,41 @@ public final class TopicMetrics implements MetricSource {
 
     @Override
     public void collect(MetricFamilies families) {
-        List<TopicGauges.Group> groups = new ArrayList<>();
-        gauges.groups(groups::add);
-        families.gauge("consumer_group_members", "Members of exclusive groups.", points -> {
-            Bounded bounded = new Bounded(points, "group", "topic");
-            groups.forEach(group -> bounded.add(group.members(), group.name(), group.source()));
-            bounded.end();
+        collectGroups(families);
+        Bounded events = new Bounded("topic", "partition");
+        Bounded bytes = new Bounded("topic", "partition");
+        Bounded offsets = new Bounded("topic", "partition");
+        gauges.partitions(partition -> {
+            Supplier<List<String>> labels = () -> List.of(partition.topic(), Integer.toString(partition.number()));
+            events.add(partition.events(), labels);
+            bytes.add(partition.bytes(), labels);
+            offsets.add(partition.nextOffset(), labels);
         });
-        families.gauge(GROUP_LAG, GROUP_LAG_HELP, points -> {
-            Bounded bounded = new Bounded(
-                    (lag, group) -> addLag(points, lag.longValue(), "exclusive", group[1], group[3]), "group", "topic");
-            groups.forEach(group -> bounded.add(group.lag(), group.name(), group.source()));
-            bounded.end();
-        });
-        families.gauge("consumer_group_committed_offset", "Committed offsets of exclusive groups.", points -> {
-            Bounded bounded = new Bounded(points, "group", "topic", "partition");
-            for (TopicGauges.Group group : groups) {
-                for (int partition = 0; partition < group.committed().size(); partition++) {
-                    bounded.add(
-                            Math.max(0, group.committed().get(partition)),
-                            group.name(),
-                            group.source(),
-                            Integer.toString(partition));
-                }
+        families.gauge("partition_events", "Events in partitions.", events::write);
+        families.gauge("partition_bytes", "Bytes of events in partitions.", bytes::write);
+        families.gauge("partition_next_offset", "Next offsets of partitions.", offsets::write);
+    }
+
+    private void collectGroups(MetricFamilies families) {
+        Bounded members = new Bounded("group", "topic");
+        Bounded lags = new Bounded("group", "topic");
+        Bounded offsets = new Bounded("group", "topic", "partition");
+        gauges.groups(group -> {
+            members.add(group.members(), () -> List.of(group.name(), group.source()));
+            lags.add(group.lag(), () -> List.of(group.name(), group.source()));
+            for (int i = 0; i < group.committed().size(); i++) {
+                int partition = i;
+                offsets.add(
+                        Math.max(0, group.committed().get(partition)),
+                        () -> List.of(group.name(), group.source(), Integer.toString(partition)));
             }
-            bounded.end();
         });
-        List<TopicGauges.Partition> partitions = new ArrayList<>();
-        gauges.partitions(partitions::add);
-        partitions(families, "partition_events", "Events in partitions.", partitions, TopicGauges.Partition::events);
-        partitions(
-                families,
-                "partition_bytes",
-                "Bytes of events in partitions.",
-                partitions,
-                TopicGauges.Partition::bytes);
-        partitions(
-                families,
-                "partition_next_offset",
-                "Next offsets of partitions.",
-                partitions,
-                TopicGauges.Partition::nextOffset);
+        families.gauge("consumer_group_members", "Members of exclusive groups.", members::write);
+        families.gauge(
+                GROUP_LAG,
+                GROUP_LAG_HELP,
+                points -> lags.write((lag, group) -> addLag(points, lag.longValue(), "exclusive", group[1], group[3])));
+        families.gauge("consumer_group_committed_offset", "Committed offsets of exclusive groups.", offsets::write);
     }
 
     /**
@@ -80,53 +74,40 @@ public final class TopicMetrics implements MetricSource {
         points.add(lag, "group", group, "kind", kind, "room", source, "topic", source);
     }
 
-    private void partitions(
-            MetricFamilies families,
-            String name,
-            String help,
-            List<TopicGauges.Partition> partitions,
-            ToLongFunction<TopicGauges.Partition> figure) {
-        families.gauge(name, help, points -> {
-            Bounded bounded = new Bounded(points, "topic", "partition");
-            partitions.forEach(partition -> bounded.add(
-                    figure.applyAsLong(partition), partition.topic(), Integer.toString(partition.number())));
-            bounded.end();
-        });
-    }
+    private record Series(long value, List<String> labels) {}
 
-    /** The series of one family. */
+    /** The series of one family. It keeps only those that are shown, because groups can have millions of offsets. */
     private final class Bounded {
-        private final MetricFamilies.Points<Number> points;
         private final String[] names;
-        private int series;
+        private final List<Series> shown = new ArrayList<>();
+        private boolean hasOthers;
         private long others;
 
-        Bounded(MetricFamilies.Points<Number> points, String... names) {
-            this.points = points;
+        Bounded(String... names) {
             this.names = names;
         }
 
-        void add(long value, String... values) {
-            if (series++ < seriesMax) {
-                points.add(value, labels(values));
+        void add(long value, Supplier<List<String>> labels) {
+            if (shown.size() < seriesMax) {
+                shown.add(new Series(value, labels.get()));
             } else {
+                hasOthers = true;
                 others += value;
             }
         }
 
-        void end() {
-            if (series > seriesMax) {
-                String[] values = new String[names.length];
-                Arrays.fill(values, OTHER);
-                points.add(others, labels(values));
+        void write(MetricFamilies.Points<Number> points) {
+            shown.forEach(each -> points.add(each.value(), labels(each.labels())));
+            if (hasOthers) {
+                points.add(others, labels(Collections.nCopies(names.length, OTHER)));
             }
         }
 
-        private String[] labels(String... values) {
+        private String[] labels(List<String> values) {
             String[] labels = new String[2 * names.length];
             for (int i = 0; i < names.length; i++) {
                 labels[2 * i] = names[i];
-                labels[2 * i + 1] = values[i];
+                labels[2 * i + 1] = values.get(i);
             }
             return labels;
         }
