@@ -7,6 +7,7 @@ import io.synap.server.security.Grant;
 import io.synap.server.security.Permission;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -32,8 +33,8 @@ final class AclRules {
     private boolean adds;
 
     private Set<Permission> commands = EnumSet.noneOf(Permission.class);
-    private final List<Keys> keys = new ArrayList<>();
-    private final List<String> channels = new ArrayList<>();
+    private final Set<Keys> keys = new LinkedHashSet<>();
+    private final Set<String> channels = new LinkedHashSet<>();
     private final List<Grant> others = new ArrayList<>();
 
     /** @param present the rights before */
@@ -187,7 +188,7 @@ final class AclRules {
     }
 
     private AclRights rights() {
-        return new AclRights(commands, keys, channels, others);
+        return new AclRights(commands, List.copyOf(keys), List.copyOf(channels), others);
     }
 
     /** The user after these rules. Rules on rights replace roles by what they grant. */
