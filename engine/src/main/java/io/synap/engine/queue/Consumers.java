@@ -18,6 +18,12 @@ final class Consumers {
 
     private static final int IDLE_MAX = 256;
 
+    /** The idle consumers that the queues of a shard share, because they are on the heap. */
+    private static final int IDLE_OF_SHARD = 1024;
+
+    /** The search for idle consumers checks all, so it waits for one idle consumer among this many. */
+    private static final int ACTIVE_PER_IDLE = 8;
+
     /** A consumer. */
     static final class Consumer implements Named {
         private final byte[] name;
@@ -61,9 +67,14 @@ final class Consumers {
         return byName.find(name, length);
     }
 
-    /** Adds a new consumer. */
-    Consumer add(long name, int length) {
-        if (byName.size() - active > IDLE_MAX) {
+    /**
+     * Adds a new consumer.
+     *
+     * @param queues the number of queues in the shard
+     */
+    Consumer add(long name, int length, int queues) {
+        if (byName.size() - active
+                > Math.clamp(Math.max(IDLE_OF_SHARD / queues, numbers / ACTIVE_PER_IDLE), 1, IDLE_MAX)) {
             forgetIdle();
         }
         int number = freeCount > 0 ? free[--freeCount] : numbers++;

@@ -134,6 +134,11 @@ public final class Queue extends ImageUnit implements Named {
         return consumers.active();
     }
 
+    /** Whether a consumer has messages in flight, or had some recently. Not a part of the state. */
+    public boolean knows(long consumer, int length) {
+        return consumers.find(consumer, length) != null;
+    }
+
     /** The progress of the current or last redrives. */
     public RedriveStatus redrive() {
         return redrives.status();

@@ -112,7 +112,7 @@ public final class QueueSpace implements Family {
         }
         switch (type) {
             case OperationType.QUEUE_PUBLISH -> publisher.publish(queue, operation, now, outcome);
-            case OperationType.QUEUE_RECEIVE -> receiver.receive(queue, operation, now, outcome, sink);
+            case OperationType.QUEUE_RECEIVE -> receiver.receive(queue, count, operation, now, outcome, sink);
             case OperationType.QUEUE_ACK -> settler.ack(queue, operation, now, outcome);
             case OperationType.QUEUE_NACK -> settler.nack(queue, operation, now, outcome);
             case OperationType.QUEUE_REJECT -> settler.reject(queue, operation, now, outcome);

@@ -19,8 +19,10 @@ final class Receiver {
     /**
      * Executes a RECEIVE. Messages are ordered by priority, then by id. But every Nth delivery, a setting of the queue,
      * takes the oldest message of the lowest priority, so that it does not wait without end.
+     *
+     * @param queues the number of queues in the shard
      */
-    void receive(Queue queue, long operation, long now, Outcome outcome, ValueSink sink) {
+    void receive(Queue queue, int queues, long operation, long now, Outcome outcome, ValueSink sink) {
         body.of(operation);
         boolean noAck = body.getByte() != 0;
         int most = body.getInt();
@@ -40,7 +42,7 @@ final class Receiver {
             if (noAck) {
                 returned = consume(queue, most, now, sink);
             } else {
-                Consumers.Consumer known = consumer != null ? consumer : queue.consumers.add(name, nameLength);
+                Consumers.Consumer known = consumer != null ? consumer : queue.consumers.add(name, nameLength, queues);
                 long lease = leaseMillis > 0 ? leaseMillis : queue.setting(QueueSetting.LEASE_MILLIS);
                 returned = lease(queue, known, most, lease, now, sink);
             }

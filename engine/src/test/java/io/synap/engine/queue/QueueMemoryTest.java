@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.engine.Seed;
 import io.synap.engine.memory.LargeValue;
 import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.QueueOperation.Receipt;
 import io.synap.protocol.operation.QueueOperation.Scope;
@@ -39,6 +40,17 @@ final class QueueMemoryTest {
     @AfterEach
     void close() {
         store.close();
+    }
+
+    @Test
+    void manyQueuesKeepFewIdleConsumersEach() {
+        Consumers consumers = new Consumers(1);
+        NativeBuffer name = new NativeBuffer(Long.BYTES);
+        for (long i = 0; i < 200; i++) {
+            Memory.putLong(name.address(), i);
+            var _ = consumers.add(name.address(), Long.BYTES, 128);
+        }
+        assertThat(consumers.all()).hasSizeLessThan(10);
     }
 
     @Test

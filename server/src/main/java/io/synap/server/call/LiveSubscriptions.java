@@ -2,6 +2,7 @@ package io.synap.server.call;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.limit.HeapLimit;
 import io.synap.server.limit.Limit;
 import io.synap.server.security.ConnectedClient;
 import io.synap.server.value.Fields;
@@ -47,6 +48,7 @@ public final class LiveSubscriptions implements LiveSession {
             throw new IllegalArgumentException("not a call of this connection");
         }
         String name = name(call.arguments(), request.subscriptionName());
+        HeapLimit.check();
         request.subscriptionName(name);
         LiveOutlet outlet = new LiveOutlet(
                 connection, name, ConnectionCall.kindOf(request.commandName()), credit(call.arguments()));

@@ -3,7 +3,9 @@ package io.synap.server.cli;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.Version;
+import io.synap.server.limit.HeapLimit;
 import io.synap.server.logging.Logging;
+import io.synap.server.node.RequestMemory;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.Objects;
@@ -43,6 +45,7 @@ final class ServerCommand implements Callable<Integer> {
         HangupSignal.reload(() -> running);
         SynapServer server = start(loaded);
         running = server;
+        HeapLimit.watch(RequestMemory.OF_PROCESS::taken);
         Thread hook = Thread.ofPlatform().name("synap-stop").unstarted(this::stopRunning);
         Runtime.getRuntime().addShutdownHook(hook);
         Logging.started();

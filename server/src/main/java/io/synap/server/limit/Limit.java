@@ -19,6 +19,8 @@ public enum Limit {
     WEBSOCKET_BUFFERS("websocket.buffers_bytes_max"),
     /** The part of the heap that requests can use. */
     REQUEST_MEMORY("request_memory"),
+    /** The part of the heap for everything else, see {@link HeapLimit}. */
+    HEAP("heap"),
     RATE("rate_limit"),
     LOGINS("logins"),
     MEMORY("memory.max"),

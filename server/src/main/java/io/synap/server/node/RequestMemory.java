@@ -3,6 +3,7 @@ package io.synap.server.node;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.limit.HeapLimit;
 import io.synap.server.limit.Limit;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
@@ -81,7 +82,9 @@ public final class RequestMemory {
     }
 
     private boolean take(long bytes, long limit) {
-        return taken.getAndUpdate(now -> now + bytes <= limit ? now + bytes : now) + bytes <= limit;
+        // Small requests can always use an eighth, so that clients can remove what fills the heap.
+        long left = Math.max(bytesMax / 8, limit - HeapLimit.withheldBytes());
+        return taken.getAndUpdate(now -> now + bytes <= left ? now + bytes : now) + bytes <= left;
     }
 
     /**
@@ -151,6 +154,7 @@ public final class RequestMemory {
 
     /** The error for a request that can be sent again later. */
     public SynapException exhausted() {
+        HeapLimit.update();
         refused.increment();
         return Limit.REQUEST_MEMORY.refuses(new SynapException(
                 ErrorCode.OVERLOADED,

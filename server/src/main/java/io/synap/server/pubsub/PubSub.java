@@ -4,6 +4,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.Glob;
+import io.synap.server.limit.HeapLimit;
 import io.synap.server.limit.Limit;
 import io.synap.server.security.Domain;
 import java.time.Clock;
@@ -126,13 +127,14 @@ public final class PubSub {
      * after the return.
      *
      * @param group the queue group, in which one member receives each message; null for none
-     * @throws SynapException OVERLOADED if the limit of subscriptions is reached; CHANNEL_TOO_LONG
+     * @throws SynapException OVERLOADED if the limit of subscriptions is reached; LIMIT_REACHED; CHANNEL_TOO_LONG
      */
     public Subscription subscribe(Subscriber who, Pattern pattern, @Nullable String group) {
         checkChannel(pattern.length());
         if (!who.loop().inEventLoop()) {
             throw new IllegalStateException("not on the subscriber's event loop");
         }
+        HeapLimit.check();
         PubSubLoop loop = loop(who.loop());
         LocalSubscriber member = loop.member(who);
         Subscription made = subscriptionIndex.add(

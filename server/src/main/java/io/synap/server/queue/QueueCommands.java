@@ -19,6 +19,7 @@ import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueSetting;
+import io.synap.server.limit.HeapLimit;
 import io.synap.server.limit.Limit;
 import io.synap.server.node.Access;
 import java.util.ArrayList;
@@ -71,8 +72,11 @@ public final class QueueCommands {
             Arguments.check(setting.allows(value), "a setting is out of range");
             writer.putByte(setting.code()).putLong(value);
         });
-        if (mode != Mode.UPDATE && access.queueCount() >= limits.queuesMax() && !exists(queue)) {
-            throw Limit.QUEUES.refuses(new SynapException(ErrorCode.LIMIT_REACHED));
+        if (mode != Mode.UPDATE && !exists(queue)) {
+            HeapLimit.check();
+            if (access.queueCount() >= limits.queuesMax()) {
+                throw Limit.QUEUES.refuses(new SynapException(ErrorCode.LIMIT_REACHED));
+            }
         }
         return write(Access.noSink());
     }
@@ -178,6 +182,22 @@ public final class QueueCommands {
                 .putLong(leaseMillis)
                 .putBytes(consumer.address(), consumer.length());
         return write(sink);
+    }
+
+    /**
+     * Admits the consumer of a request that leases messages. Subscriptions are admitted when they start.
+     *
+     * @throws SynapException LIMIT_REACHED if the consumer is unknown and the heap has no room for it
+     */
+    public void admit(NativeRange queue, NativeRange consumer, boolean noAck) {
+        if (!noAck && HeapLimit.isReached()) {
+            read(queue, found -> {
+                if (found.consumersInFlight() >= HeapLimit.CONSUMERS_MIN
+                        && !found.knows(consumer.address(), consumer.length())) {
+                    throw HeapLimit.refusal();
+                }
+            });
+        }
     }
 
     /** Retains a large payload after the lock is released; call it only from the sink of a receive or a read. */

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /** CLIENT: shows, changes and closes connections. Confined to one event loop. */
 final class ClientCommands {
+    /** The maximum length of the names that a client gives itself; they stay on the heap. */
+    private static final int NAME_BYTES_MAX = 1024;
+
     /** Characters that would end a field or a line of the list. */
     private static final Pattern SEPARATORS = Pattern.compile("[\\s\\p{Cntrl}]");
 
@@ -61,6 +64,9 @@ final class ClientCommands {
     }
 
     private static String printable(String text, String what) {
+        if (text.length() > NAME_BYTES_MAX) {
+            throw Call.error(what + " cannot be longer than " + NAME_BYTES_MAX + " bytes.");
+        }
         if (text.chars().anyMatch(each -> each < '!' || each > '~')) {
             throw Call.error(what + " cannot contain spaces, newlines or special characters.");
         }

@@ -56,6 +56,7 @@ final class QueueReceiveCommand {
         QueueReceiver receiver = call.receiver();
         int received = 0;
         try {
+            receiver.commands().admit(call.nameAt(1), call.argument(2), false);
             received = receiver.receive(call.nameAt(1), call.argument(2), 1, 0, false);
         } catch (SynapException refused) {
             if (refused.code() != ErrorCode.QUEUE_NOT_FOUND) {
@@ -94,6 +95,7 @@ final class QueueReceiveCommand {
     }
 
     private int receive(Call call, int most) {
+        call.receiver().commands().admit(call.nameAt(1), call.argument(2), noAck);
         return call.receiver().receive(call.nameAt(1), call.argument(2), most, leaseMillis, noAck);
     }
 
@@ -235,8 +237,8 @@ final class QueueReceiveCommand {
 
         @Override
         public boolean answer(Reply reply, boolean last) {
-            if (receiver.receive(queueName.set(queue), consumerName.set(consumer), messagesMax, leaseMillis, noAck)
-                    > 0) {
+            receiver.commands().admit(queueName.set(queue), consumerName.set(consumer), noAck);
+            if (receiver.receive(queueName, consumerName, messagesMax, leaseMillis, noAck) > 0) {
                 write(reply, receiver);
             } else if (last) {
                 reply.nullArray();

@@ -8,6 +8,7 @@ import io.synap.server.http.HeaderNames;
 import io.synap.server.http.LiveTransport;
 import io.synap.server.http.Route;
 import io.synap.server.http.RouteHandler;
+import io.synap.server.limit.HeapLimit;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,6 +63,7 @@ public final class SseRoutes implements LiveTransport {
                 exchange.contentType(HeaderNames.EVENTS);
                 return;
             }
+            HeapLimit.check();
             SseStream stream = new SseStream(streams, exchange);
             LiveSubscription subscription = path.source().open(new SseCall(exchange, path.dialect()), stream);
             exchange.replyHeader(HeaderNames.CACHE_CONTROL, HeaderNames.LIVE)

@@ -1,8 +1,11 @@
 package io.synap.server.stream;
 
+import io.synap.engine.Shard;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.retry.ErrorText;
+import io.synap.engine.stream.Group;
+import io.synap.engine.stream.Room;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
@@ -13,6 +16,7 @@ import io.synap.protocol.operation.GroupOperation.Retry;
 import io.synap.protocol.operation.GroupOperation.Target;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
+import io.synap.server.limit.HeapLimit;
 import io.synap.server.node.Access;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -83,6 +87,7 @@ public final class DeliveryCommands {
             long leaseMillis,
             ValueSink sink) {
         checkDuration(leaseMillis);
+        admit(room, group, consumer);
         begin(OperationType.SHARED_READ, room, group);
         GroupCommands.checkName(consumer);
         writer.putBytes(consumer.address(), consumer.length());
@@ -99,6 +104,7 @@ public final class DeliveryCommands {
             long afterNumber,
             int count,
             ValueSink sink) {
+        admit(room, group, consumer);
         return execute(
                 new GroupOperation.Reread(
                         Bytes.of(room),
@@ -120,6 +126,7 @@ public final class DeliveryCommands {
             Claim claim,
             List<Target.Id> ids,
             ValueSink sink) {
+        admit(room, group, consumer);
         return execute(
                 new GroupOperation.Claim(
                         Bytes.of(room),
@@ -150,6 +157,7 @@ public final class DeliveryCommands {
             int count,
             boolean justIds,
             ValueSink sink) {
+        admit(room, group, consumer);
         return execute(
                 new GroupOperation.AutoClaim(
                         Bytes.of(room),
@@ -210,6 +218,25 @@ public final class DeliveryCommands {
      */
     public Outcome settle() {
         return access.write(writer.end(), settled);
+    }
+
+    /** @throws SynapException LIMIT_REACHED if the consumer is missing and the heap has no room for it */
+    void admit(NativeRange room, NativeRange group, NativeRange consumer) {
+        if (!HeapLimit.isReached()) {
+            return;
+        }
+        Shard shard = access.open(room.address(), room.length());
+        try {
+            Room found = shard.streams().find(room.address(), room.length());
+            Group its = GroupCommands.find(found == null ? null : found.groups(), group);
+            if (its != null
+                    && its.consumerCount() >= HeapLimit.CONSUMERS_MIN
+                    && its.consumer(consumer.address(), consumer.length()) == null) {
+                throw HeapLimit.refusal();
+            }
+        } finally {
+            access.close();
+        }
     }
 
     private void begin(byte type, NativeRange room, NativeRange group) {

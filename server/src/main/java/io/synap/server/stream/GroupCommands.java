@@ -13,6 +13,7 @@ import io.synap.protocol.operation.GroupOperation;
 import io.synap.protocol.operation.GroupOperation.Config;
 import io.synap.protocol.operation.GroupOperation.Start;
 import io.synap.protocol.operation.OperationWriter;
+import io.synap.server.limit.HeapLimit;
 import io.synap.server.limit.Limit;
 import io.synap.server.node.Access;
 import java.util.function.Function;
@@ -79,6 +80,9 @@ public final class GroupCommands {
         if (createRoom) {
             StreamLimits.checkName(room.length());
         }
+        if (HeapLimit.isReached() && !exists(room, group)) {
+            throw HeapLimit.refusal();
+        }
         if (access.sharedGroupCount() >= limits.groupsMax() && !exists(room, group)) {
             throw Limit.GROUPS.refuses(new SynapException(
                     ErrorCode.LIMIT_REACHED, "there are " + limits.groupsMax() + " groups (limits.groups_max)"));
@@ -96,7 +100,7 @@ public final class GroupCommands {
         }
     }
 
-    private static @Nullable Group find(@Nullable RoomGroups groups, NativeRange group) {
+    static @Nullable Group find(@Nullable RoomGroups groups, NativeRange group) {
         return groups == null ? null : groups.find(group.address(), group.length());
     }
 
@@ -133,6 +137,7 @@ public final class GroupCommands {
 
     /** The outcome's number is 1, or 0 when the consumer existed; rejected with LIMIT_REACHED. */
     public Outcome createConsumer(NativeRange room, NativeRange group, NativeRange consumer) {
+        deliveries.admit(room, group, consumer);
         return execute(
                 new GroupOperation.CreateConsumer(Bytes.of(room), name(group), name(consumer), limits.consumersMax()));
     }

@@ -4,6 +4,7 @@ import io.synap.engine.Engine;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.limit.HeapLimit;
 import io.synap.server.limit.Limit;
 
 /**
@@ -41,6 +42,7 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
      * @throws SynapException LIMIT_REACHED
      */
     public void ensureRoom(Engine engine) {
+        HeapLimit.check();
         long rooms = 0;
         for (int i = 0; i < Slots.SHARDS; i++) {
             rooms += engine.shard(i).streams().roomCount();

@@ -9,6 +9,7 @@ import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.operation.TopicOperation.PartitionOffset;
 import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.protocol.operation.TopicOperation.Strategy;
+import io.synap.server.limit.HeapLimit;
 import io.synap.server.limit.Limit;
 import io.synap.server.node.Access;
 import io.synap.server.node.OperationBatch;
@@ -51,6 +52,9 @@ public final class ExclusiveGroups {
             long sessionTimeoutMillis) {
         TopicShards.checkName(group, "a group's name");
         checkSession(sessionTimeoutMillis);
+        if (HeapLimit.isReached() && find(group) == null) {
+            throw HeapLimit.refusal();
+        }
         if (shards.count(shard -> shard.topics().groupCount()) >= limits.groupsMax()) {
             throw Limit.GROUPS.refuses(new SynapException(
                     ErrorCode.LIMIT_REACHED, "there are " + limits.groupsMax() + " groups (limits.groups_max)"));
@@ -116,6 +120,9 @@ public final class ExclusiveGroups {
             throw Limit.GROUP_MEMBERS.refuses(new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "the group has " + limits.membersMax() + " members (limits.group_members_max)"));
+        }
+        if (state.members().size() >= HeapLimit.CONSUMERS_MIN && state.member(member) == null) {
+            HeapLimit.check();
         }
         return shards.execute(new TopicOperation.Join(group, member, sessionTimeoutMillis, generation));
     }

@@ -15,6 +15,7 @@ import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.operation.TopicOperation.PartitionOffset;
 import io.synap.protocol.operation.TopicOperation.Source;
+import io.synap.server.limit.HeapLimit;
 import io.synap.server.limit.Limit;
 import io.synap.server.node.Access;
 import io.synap.server.node.OperationBatch;
@@ -90,6 +91,9 @@ public final class TopicCommands {
         if (partitions < 1 || partitions > limits.partitionsMax()) {
             throw TopicShards.invalid(
                     "a topic has 1 to " + limits.partitionsMax() + " partitions (limits.partitions_max)");
+        }
+        if (shards.topic(topic) == null) {
+            HeapLimit.check();
         }
         if (shards.count(shard -> shard.streams().roomCount()) + partitions > limits.roomsMax()) {
             throw Limit.ROOMS.refuses(new SynapException(

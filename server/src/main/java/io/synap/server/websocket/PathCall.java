@@ -14,6 +14,7 @@ import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.Shape;
 import io.synap.server.http.Exchange;
 import io.synap.server.http.QueryString;
+import io.synap.server.limit.HeapLimit;
 import io.synap.server.value.Fields;
 import io.synap.server.value.NativeText;
 import io.synap.server.value.Parameters;
@@ -72,6 +73,7 @@ final class PathCall extends SocketCall {
         if (path.dialect() == Dialect.REST) {
             query.check(shape);
         }
+        HeapLimit.check();
         LiveOutlet own = new LiveOutlet(
                 new SocketSubscriptions(connection),
                 null,

@@ -6,6 +6,7 @@ import io.netty.channel.DefaultEventLoop;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ScheduledFuture;
+import io.synap.server.limit.TestHeap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -23,6 +24,19 @@ class RequestMemoryTest {
     @AfterAll
     static void stop() {
         var _ = TIMERS.shutdownGracefully();
+    }
+
+    @Test
+    void requestsGetLessOfAHeapThatIsInUse() {
+        RequestMemory memory = new RequestMemory(50 * TestHeap.MB, 60_000);
+        try (TestHeap heap = new TestHeap()) {
+            heap.collected(60, 0);
+            assertThat(memory.takeToRead(31 * TestHeap.MB, 0)).isFalse();
+            assertThat(memory.takeToRead(30 * TestHeap.MB, 0)).isTrue();
+            memory.give(30 * TestHeap.MB);
+            heap.collected(99, 0);
+            assertThat(memory.takeToRead(1024, 0)).isTrue();
+        }
     }
 
     @Test

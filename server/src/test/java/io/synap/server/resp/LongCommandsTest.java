@@ -40,6 +40,17 @@ class LongCommandsTest {
     }
 
     @Test
+    void theNamesOfAClientAreLimited() throws IOException {
+        try (RawConnection client = new RawConnection(server.port())) {
+            String name = "n".repeat(1024);
+            assertThat(client.call("CLIENT", "SETNAME", name)).isEqualTo("+OK\r\n");
+            assertThat(client.call("CLIENT", "SETNAME", name + "n")).contains("longer than 1024 bytes");
+            assertThat(client.call("CLIENT", "SETINFO", "LIB-VER", name + "n")).contains("longer than 1024 bytes");
+            assertThat(client.call("HELLO", "2", "SETNAME", name + "n")).contains("longer than 1024 bytes");
+        }
+    }
+
+    @Test
     void othersAreServedWhileManyKeysAreRemoved() throws IOException {
         try (RawConnection client = new RawConnection(server.port());
                 RawConnection other = new RawConnection(server.port())) {

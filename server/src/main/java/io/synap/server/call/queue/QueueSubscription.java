@@ -15,6 +15,7 @@ import io.synap.server.call.CommandHandler;
 import io.synap.server.call.LiveSubscription;
 import io.synap.server.call.LogFull;
 import io.synap.server.call.Outlet;
+import io.synap.server.limit.HeapLimit;
 import io.synap.server.node.Access;
 import io.synap.server.node.Deliveries;
 import io.synap.server.node.Deliveries.Delivery;
@@ -43,6 +44,9 @@ final class QueueSubscription implements LiveSubscription {
     private static final Logger LOG = LoggerFactory.getLogger(QueueSubscription.class);
     /** Messages of one turn of the event loop if no other consumer waits. */
     private static final int ALONE_MAX = 64;
+    /** Unacknowledged messages of a subscription while the heap is full, because each of them takes some. */
+    private static final int PREFETCH_OF_FULL_HEAP = 10;
+
     /** Deliveries that are read or returned while the shard is locked once. */
     private static final int SLICE = 256;
     /** Minimum time between two checks for expired leases. */
@@ -137,10 +141,11 @@ final class QueueSubscription implements LiveSubscription {
 
     /** The number of messages that the client can take. */
     private int capacity() {
-        if (!options.noAck && unacknowledged.isFull(options.prefetch)) {
+        int prefetch = HeapLimit.isReached() ? Math.min(options.prefetch, PREFETCH_OF_FULL_HEAP) : options.prefetch;
+        if (!options.noAck && unacknowledged.isFull(prefetch)) {
             return 0;
         }
-        int free = options.noAck ? options.prefetch : options.prefetch - unacknowledged.count();
+        int free = options.noAck ? options.prefetch : prefetch - unacknowledged.count();
         return Math.min(free, outlet.room());
     }
 
@@ -188,13 +193,14 @@ final class QueueSubscription implements LiveSubscription {
             }
             checkAt(Message.leaseDeadline(messages.message(0)));
         }
-        source.send(options, outlet);
-        messages.clear();
-        outlet.flush(source.endBatch());
+        // First, so that a message that is published in answer to these goes to the next in line.
         Waiters.Waiter waiter = inLine;
         if (waiter != null) {
             waiter.requeue();
         }
+        source.send(options, outlet);
+        messages.clear();
+        outlet.flush(source.endBatch());
     }
 
     /** Leaves the line while the log is full, since other consumers may not need the log. */

@@ -128,6 +128,7 @@ public final class ReceiveCalls {
     }
 
     private int receive(NativeText queue, NativeText consumer, Options options) {
+        store.commands().admit(queue, consumer, options.noAck);
         return store.receive(queue, consumer, options.messagesMax, options.leaseMillis, options.noAck);
     }
 

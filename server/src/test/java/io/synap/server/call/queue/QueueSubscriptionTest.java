@@ -24,6 +24,7 @@ import io.synap.server.call.LiveSubscription;
 import io.synap.server.call.TestCall;
 import io.synap.server.call.TestOutlet;
 import io.synap.server.completion.RedriveObserver;
+import io.synap.server.limit.TestHeap;
 import io.synap.server.node.Expiry;
 import io.synap.server.node.MemoryBudget;
 import io.synap.server.node.Node;
@@ -149,6 +150,21 @@ final class QueueSubscriptionTest {
     private static void awaitIds(TestOutlet client, String... ids) {
         Eventually.until(() -> client.texts("message_id").size() >= ids.length);
         assertThat(client.texts("message_id")).containsExactly(ids);
+    }
+
+    @Test
+    void aFullHeapLowersThePrefetch() {
+        publish(0, 30);
+        TestOutlet client = loops.getFirst().client(100);
+        try (TestHeap heap = new TestHeap()) {
+            heap.collected(61, 0);
+            client.open(loops.getFirst().source, "{'queue':'jobs','consumer':'c'}");
+            Eventually.until(() -> client.texts("message_id").size() >= 10);
+            assertThat(receive(1)).containsExactly(11L);
+            ack(1);
+            Eventually.until(() -> client.texts("message_id").contains("12"));
+            assertThat(receive(1)).containsExactly(13L);
+        }
     }
 
     @Test
