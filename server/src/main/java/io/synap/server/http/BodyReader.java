@@ -101,8 +101,8 @@ final class BodyReader {
         if (declared != null) {
             expect(declared);
         }
-        if (!over && "100-continue".equalsIgnoreCase(request.getHeader(HeaderNames.EXPECT))) {
-            request.response().writeContinue();
+        if (!over) {
+            KeepAlive.askForBody(exchange);
         }
     }
 

@@ -210,6 +210,30 @@ class ConnectionState extends HalfCloseHandler implements ListedConnection {
         enter(Phase.BUSY, now);
     }
 
+    final long requests() {
+        return requests;
+    }
+
+    /** The request with this number has its reply. The next one can have arrived already. */
+    final void answered(long number, long now) {
+        if (number == requests) {
+            enter(Phase.IDLE, now);
+        }
+    }
+
+    /** Forgets what was true for the last request only. */
+    final void forgetRequest() {
+        bodyOverdue = null;
+        events = null;
+        awaitsOthers = false;
+        isPassedOn = false;
+    }
+
+    /** Runs something in a later turn of the event loop. */
+    final void later(Runnable task) {
+        loop.execute(task);
+    }
+
     @Override
     public String user() {
         return client.identity().user();
@@ -270,10 +294,7 @@ class ConnectionState extends HalfCloseHandler implements ListedConnection {
     void enter(Phase next, long now) {
         phase = next;
         if (next == Phase.IDLE) {
-            bodyOverdue = null;
-            events = null;
-            awaitsOthers = false;
-            isPassedOn = false;
+            forgetRequest();
             if (inputEnded) {
                 // If another request has arrived with this one, it is next.
                 loop.execute(() -> {

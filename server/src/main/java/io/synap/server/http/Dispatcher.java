@@ -88,7 +88,19 @@ final class Dispatcher {
         if (connection.isClosing()) {
             return;
         }
+        boolean mustWait = Pipelining.mustWait(request, connection);
         Exchange exchange = open(request, connection);
+        if (mustWait) {
+            Pipelining.await(exchange, () -> begin(exchange), () -> replies.abandon(exchange));
+        } else {
+            begin(exchange);
+        }
+    }
+
+    private void begin(Exchange exchange) {
+        HttpServerRequest request = exchange.request();
+        out.clear();
+        KeepAlive.follow(exchange);
         if (exchange.connection.isFromMember() && isUpgrade(exchange, request.method())) {
             // The other member has passed on the whole connection, so it must not be used again after a refusal.
             closeWhenSent(exchange);
@@ -159,6 +171,7 @@ final class Dispatcher {
     /** A request whose first line or headers are too long or invalid. */
     void handleInvalid(HttpServerRequest request) {
         Exchange exchange = open(request, connections.of(request));
+        out.clear();
         ErrorCode code = InvalidRequests.codeOf(request);
         exchange.fail(code, code.message());
         exchange.replyHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
@@ -170,7 +183,7 @@ final class Dispatcher {
         Exchange exchange = new Exchange(this, request, connection, out);
         commands.trace(exchange);
         connection.requested(exchange.startNanos());
-        out.clear();
+        exchange.number = connection.requests();
         Leadership leadership = node.leadership();
         connection.fromMember(leadership != null && leadership.isPass(request.getHeader(HeaderNames.MEMBER)));
         exchange.requestId(requestIds.accept(request.getHeader(HeaderNames.REQUEST_ID)));

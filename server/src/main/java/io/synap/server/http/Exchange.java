@@ -42,6 +42,9 @@ public final class Exchange extends PendingReply {
 
     // The request.
     RouteTable.@Nullable Entry entry;
+    /** Which request of its connection it is. */
+    long number;
+
     private String requestId = "";
     /** Whether the request ID is from the body. */
     private boolean idIsEnclosed;
@@ -50,6 +53,8 @@ public final class Exchange extends PendingReply {
     private @Nullable QueryString query;
     /** Whether the request opens a WebSocket. */
     boolean opensSocket;
+    /** Whether the client was told to send its body. */
+    boolean continued;
 
     Durability durability = Durability.DEFAULT;
     /** The page that has sent the request and may read the answer; null if no page has. */
@@ -305,7 +310,7 @@ public final class Exchange extends PendingReply {
 
     /** A response that was handed over has ended. The connection can be used again. */
     public void released() {
-        connection.enter(ConnectionState.Phase.IDLE, System.nanoTime());
+        connection.answered(number, System.nanoTime());
     }
 
     /** Closes the connection. With HTTP/2, only the stream of this request. */

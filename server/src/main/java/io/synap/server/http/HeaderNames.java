@@ -75,6 +75,7 @@ public final class HeaderNames {
 
     static final CharSequence TRUE = HttpHeaders.createOptimized("true");
     static final CharSequence EXPECT = HttpHeaders.EXPECT;
+    static final CharSequence VIA = HttpHeaders.createOptimized("via");
     static final CharSequence TRANSFER_ENCODING = HttpHeaders.TRANSFER_ENCODING;
     static final CharSequence CONTENT_ENCODING = HttpHeaders.CONTENT_ENCODING;
     static final CharSequence CONTENT_RANGE = HttpHeaders.CONTENT_RANGE;

@@ -132,7 +132,7 @@ final class LeaderRequests {
                 } else {
                     LeaderRoute.open(
                             client().request(options(exchange, leader)),
-                            request -> send(exchange, request, leader, () -> pipe(exchange.request(), request)),
+                            request -> send(exchange, request, leader, () -> pipe(exchange, request)),
                             HttpClientRequest::reset,
                             again);
                 }
@@ -273,6 +273,7 @@ final class LeaderRequests {
         if (request.authority() != null) {
             options.putHeader(HeaderNames.HOST, request.authority().toString());
         }
+        options.addHeader(HeaderNames.VIA, via(request.version()));
         options.putHeader(HeaderNames.MEMBER, leader.pass());
         options.putHeader(HeaderNames.FORWARDED_FOR, exchange.clientAddress());
         options.putHeader(HeaderNames.FORWARDED_PROTO, scheme(exchange));
@@ -294,6 +295,13 @@ final class LeaderRequests {
             options.putHeader(HeaderNames.UPGRADE, "websocket");
         }
         return options;
+    }
+
+    /** A gateway names the version in which it has received a request (RFC 9110, section 7.6.3). */
+    private static String via(HttpVersion received) {
+        return received == HttpVersion.HTTP_2
+                ? "2 synap"
+                : received == HttpVersion.HTTP_1_0 ? "1.0 synap" : "1.1 synap";
     }
 
     /** The body of another request would be dropped. */
@@ -331,6 +339,8 @@ final class LeaderRequests {
             Exchange exchange, HttpClientRequest request, Server leader, Supplier<Future<HttpClientResponse>> sending) {
         HttpServerRequest from = exchange.request();
         HttpServerResponse to = from.response();
+        // Without a handler, Vert.x logs each reset as an error.
+        request.exceptionHandler(broken -> LOG.debug("a request to the leader has ended early", broken));
         if (to.closed()) {
             var _ = request.reset();
             replies.abandon(exchange);
@@ -379,10 +389,9 @@ final class LeaderRequests {
     }
 
     /** Sends the body while it arrives. */
-    private static Future<HttpClientResponse> pipe(HttpServerRequest from, HttpClientRequest to) {
-        if ("100-continue".equalsIgnoreCase(from.getHeader(HeaderNames.EXPECT))) {
-            from.response().writeContinue();
-        }
+    private static Future<HttpClientResponse> pipe(Exchange exchange, HttpClientRequest to) {
+        HttpServerRequest from = exchange.request();
+        KeepAlive.askForBody(exchange);
         if (!hasBody(from)) {
             from.resume();
             return to.send();

@@ -99,7 +99,8 @@ final class ReplyWriter {
 
     private void end(Exchange exchange, Buffer body, HttpServerResponse response) {
         boolean head = exchange.request().method().equals(HttpMethod.HEAD);
-        if (head) {
+        // The length must be that of GET (RFC 9110, section 8.6). It is not known if HEAD executes nothing.
+        if (head && mayHaveBody(exchange.status()) && (body.length() > 0 || exchange.version() >= 0)) {
             response.putHeader(HeaderNames.CONTENT_LENGTH, Integer.toString(body.length()));
         }
         boolean hasBody = !head && mayHaveBody(exchange.status());
@@ -120,7 +121,7 @@ final class ReplyWriter {
 
     /** Sends an error while the body is still arriving. The connection closes after the body. */
     void sendBeforeBodyEnds(Exchange exchange) {
-        exchange.replyHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
+        exchange.connection.closing();
         send(exchange);
         exchange.connection.enter(ConnectionState.Phase.BODY, System.nanoTime());
     }
@@ -201,6 +202,7 @@ final class ReplyWriter {
                 headers.set(more.get(i), more.get(i + 1));
             }
         }
+        KeepAlive.beforeReply(exchange);
         if (exchange.connection.isClosing()) {
             headers.set(HeaderNames.CONNECTION, HeaderNames.CLOSE);
         }
@@ -280,7 +282,7 @@ final class ReplyWriter {
     private void done(Exchange exchange, long responseBytes) {
         long now = System.nanoTime();
         exchange.body.release();
-        exchange.connection.enter(ConnectionState.Phase.IDLE, now);
+        exchange.connection.answered(exchange.number, now);
         long nanos = now - exchange.startNanos();
         RouteTable.Entry entry = exchange.entry;
         endSpan(exchange);
