@@ -27,6 +27,8 @@ run_package() {
 # Builds modules $2, and the start-up caches if the server is among them; with $1 missing only what is not built yet.
 # Two launchers at once build one after the other.
 build() {
+    [[ -w $home && (! -e $home/target || -w $home/target) ]] ||
+        fail "no permission to build in $home; build as its owner, or in a copy."
     mkdir -p "$home/target"
     (
         if command -v flock >/dev/null; then

@@ -39,6 +39,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.IParameterExceptionHandler;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.TypeConversionException;
 
 /** The commands to a server, which a program adds to its command line. Stateless. */
@@ -70,6 +71,12 @@ public final class ClientCommands {
                 line.addSubcommand(name, command.get().toSpec(context, rest));
             }
         });
+        if (line.getCommandSpec().versionProvider() != null) {
+            Runnable print = () -> line.printVersionHelp(line.getOut());
+            CommandSpec version = CommandSpec.wrapWithoutInspection(print);
+            version.usageMessage().description("Print the version of this program.");
+            line.addSubcommand("version", version);
+        }
         Failures failures = new Failures(context);
         IParameterExceptionHandler usage = (wrong, _) -> failures.report(wrong, wrong.getCommandLine());
         line.setParameterExceptionHandler(usage)

@@ -41,6 +41,8 @@ final class UsageTest {
             quoteCharacter = '"',
             value = {
                 "kvv get a                              | 'synap' has no command 'kvv'         | did you mean kv?",
+                "ping                                   | 'synap' has no command 'ping'        | did you mean health?",
+                "--server db1 kv get a                  | '--server' must follow the command   | 'synap --help'",
                 "kv gte a                               | 'synap kv' has no command 'gte'      | did you mean get?",
                 "mget a                                 | 'synap' has no command 'mget'        | did you mean kv mget?",
                 "kv get a --rwa                         | 'synap kv get' has no option '--rwa' | did you mean --raw?",

@@ -75,7 +75,7 @@ public final class Connections implements AutoCloseable {
      * @throws IllegalArgumentException if there is no terminal
      */
     synchronized String password(String user, CommandContext context) {
-        if (!SecretInput.isTerminal(context)) {
+        if (!passwords.containsKey(user) && !SecretInput.isTerminal(context)) {
             throw new IllegalArgumentException("the password of '" + user + "' must be in " + Login.PASSWORD);
         }
         return passwords.computeIfAbsent(user, name -> SecretInput.read(context, "Password of " + name));

@@ -36,16 +36,18 @@ public final class InputLines {
      * @throws IllegalArgumentException if the line is too long or is not text; the message has its number
      */
     public Optional<byte[]> next() {
+        Optional<byte[]> line = nextOrBlank();
+        while (line.isPresent() && isBlank(line.get())) {
+            line = nextOrBlank();
+        }
+        return line;
+    }
+
+    /** As {@link #next}, but also returns a blank line. */
+    public Optional<byte[]> nextOrBlank() {
         try {
             byte[] line = read();
-            while (line.length > 0) {
-                byte[] content = strip(isText ? text(line) : line);
-                if (!isBlank(content)) {
-                    return Optional.of(content);
-                }
-                line = read();
-            }
-            return Optional.empty();
+            return line.length == 0 ? Optional.empty() : Optional.of(strip(isText ? text(line) : line));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

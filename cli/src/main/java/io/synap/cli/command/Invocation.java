@@ -2,6 +2,7 @@ package io.synap.cli.command;
 
 import io.synap.cli.output.Output;
 import io.synap.client.SynapClient;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.tls.TlsFiles;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Value;
@@ -50,7 +51,11 @@ public final class Invocation implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        return command.run(this);
+        try {
+            return command.run(this);
+        } catch (SynapClientException failure) {
+            throw ConnectionAdvice.added(failure);
+        }
     }
 
     public Output output() {

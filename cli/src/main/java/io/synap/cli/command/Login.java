@@ -39,6 +39,12 @@ public record Login(String user, String secret) {
         return !secret.isEmpty();
     }
 
+    /** Lets further commands log in the same way. A password that was typed stays with the {@link Connections}. */
+    public void addTo(Map<String, String> environment) {
+        environment.put(USER, user);
+        environment.put(KEY, user.isEmpty() ? secret : "");
+    }
+
     /** Adds the header Authorization, if there are credentials. */
     public HttpRequest.Builder addTo(HttpRequest.Builder request) {
         if (!isPresent()) {

@@ -29,7 +29,12 @@ public final class SecretInput {
             return typed == null ? "" : new String(typed);
         }
         try {
-            return Confirmation.line(context.in()).stripTrailing();
+            String line = Confirmation.line(context.in());
+            if (line.indexOf(0) >= 0) {
+                throw new IllegalArgumentException("the password is not UTF-8");
+            }
+            // Nobody could type the byte-order mark of a file at the next login.
+            return line.replaceFirst("^\\x{feff}", "").stripTrailing();
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

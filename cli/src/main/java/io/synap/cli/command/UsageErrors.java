@@ -3,6 +3,8 @@ package io.synap.cli.command;
 import io.synap.protocol.text.NearestWords;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
@@ -12,6 +14,10 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Reports errors of the command line, with suggestions. Stateless. */
 final class UsageErrors {
+    /** What other programs call these commands. */
+    private static final Map<String, String> SYNONYMS =
+            Map.of("start", "server", "run", "server", "ping", "health", "status", "health", "stats", "info");
+
     private UsageErrors() {}
 
     static int report(ParameterException wrong, Failures failures) {
@@ -28,6 +34,10 @@ final class UsageErrors {
         String name = wrong.getCommandLine().getCommandSpec().qualifiedName();
         if (wrong instanceof UnmatchedArgumentException unmatched) {
             String first = unmatched.getUnmatched().getFirst();
+            if (isOptionOfCommands(first)
+                    && !wrong.getCommandLine().getSubcommands().isEmpty()) {
+                return "'" + first + "' must follow the command, as in 'synap kv get KEY --server HOST:PORT'";
+            }
             if (first.startsWith("-")) {
                 return "'" + name + "' has no option '" + first + "'";
             }
@@ -47,6 +57,10 @@ final class UsageErrors {
                 : message.replaceFirst("^Error: ", "").replace("\n", " ");
     }
 
+    private static boolean isOptionOfCommands(String word) {
+        return word.matches("(-[oq]|--(server|user|key-file|cacert|cert|cert-key|output|deadline|color|quiet))(=.*)?");
+    }
+
     private static List<String> suggestions(ParameterException wrong) {
         CommandLine line = wrong.getCommandLine();
         if (wrong instanceof UnmatchedArgumentException unmatched) {
@@ -56,7 +70,10 @@ final class UsageErrors {
                         first.replaceFirst("=.*", ""),
                         line.getCommandSpec().optionsMap().keySet());
             }
-            List<String> elsewhere = inGroups(line, first);
+            List<String> elsewhere = Stream.concat(
+                            Stream.ofNullable(SYNONYMS.get(first)).filter(line.getSubcommands()::containsKey),
+                            inGroups(line, first).stream())
+                    .toList();
             return elsewhere.isEmpty()
                     ? NearestWords.to(first, line.getSubcommands().keySet())
                     : elsewhere;

@@ -3,17 +3,18 @@ package io.synap.cli.shell;
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.InputEncoding;
+import io.synap.cli.command.InputLines;
 import io.synap.cli.command.Invocation;
 import io.synap.cli.command.TerminalInfo;
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jline.reader.EOFError;
 import org.jline.reader.Parser;
@@ -28,7 +29,7 @@ public final class ShellCommand {
 
     /** @param commands makes the command line that parses the lines of the shell */
     public static ClientCommand command(Function<CommandContext, CommandLine> commands) {
-        return new ClientCommand("shell", "")
+        return new ClientCommand("shell", "", InputEncoding.NAME)
                 .usage(help -> help.description(
                         "Run commands line by line over one connection.",
                         "On a terminal it has completion (Tab), a history (~/.synap_history) and help."
@@ -40,15 +41,14 @@ public final class ShellCommand {
                 });
     }
 
-    private static int script(Invocation run, Function<CommandContext, CommandLine> commands) throws IOException {
+    private static int script(Invocation run, Function<CommandContext, CommandLine> commands) {
         CommandLine line = commands.apply(contextWithin(run, run.context().terminal()));
-        BufferedReader lines =
-                new BufferedReader(new InputStreamReader(run.context().in(), StandardCharsets.UTF_8));
+        InputLines lines = new InputLines(run.context().in(), InputEncoding.of(run));
         Parser parser = ShellLine.parser();
         int result = ExitCodes.OK;
         StringBuilder pending = new StringBuilder();
-        for (String each = lines.readLine(); each != null; each = lines.readLine()) {
-            pending.append(pending.isEmpty() ? "" : "\n").append(each);
+        for (Optional<byte[]> each = lines.nextOrBlank(); each.isPresent(); each = lines.nextOrBlank()) {
+            pending.append(pending.isEmpty() ? "" : "\n").append(new String(each.get(), StandardCharsets.UTF_8));
             List<String> words;
             try {
                 words = parser.parse(pending.toString(), 0, ParseContext.ACCEPT_LINE)
@@ -80,11 +80,12 @@ public final class ShellCommand {
         }
     }
 
-    /** Commands in the shell use the same servers and certificates, and cannot read the input of the shell. */
+    /** Commands in the shell use the same servers, login and certificates, and cannot read the input of the shell. */
     private static CommandContext contextWithin(Invocation run, TerminalInfo terminal) {
         CommandContext context = run.context();
         Map<String, String> environment = new HashMap<>(context.environment());
         environment.put("SYNAP_SERVER", String.join(",", run.servers()));
+        run.login().addTo(environment);
         run.tls().authorities().ifPresent(file -> environment.put("SYNAP_CACERT", file.toString()));
         run.tls().identity().ifPresent(own -> {
             environment.put("SYNAP_CERT", own.certificate().toString());

@@ -3,6 +3,8 @@ package io.synap.server.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.client.ClientOptions;
+import io.synap.client.SynapClient;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
@@ -139,6 +141,15 @@ final class BesideRunningServerTest {
 
             assertThat(synap.printed("kv set a 1 --key-file " + typed, "")).isEqualTo("OK, version 1\n");
             assertThat(synap.printed("metrics", "")).startsWith("error: UNAUTHENTICATED");
+            assertThat(synap.printed("shell --key-file " + typed, "\ufeffkv set b 'x\r\n\r\ny' -q\r\nkv get b\r\n"))
+                    .isEqualTo("x\n\ny\n");
+            assertThat(synap.printed("user add ann --key-file " + typed, "\ufeffher password\r\n"))
+                    .contains("created");
+            try (SynapClient ann = SynapClient.connect(new ClientOptions()
+                    .endpoint(closed.describe().replaceFirst(".*http=(\\S+).*", "$1"))
+                    .user("ann", "her password"))) {
+                assertThatThrownBy(() -> ann.kv().blocking().get("a")).hasMessageContaining("NO_PERMISSION");
+            }
         }
     }
 
@@ -149,6 +160,9 @@ final class BesideRunningServerTest {
         assertThat(synap.printed("health --server 127.0.0.1:" + ports.get(1), ""))
                 .contains("does not speak HTTP")
                 .endsWith("exit 4\n");
+        assertThat(synap.printed("health --server https://127.0.0.1:" + ports.get(0), ""))
+                .contains("omit https://");
+        assertThat(synap.printed("version", "")).startsWith("synap ").isEqualTo(synap.printed("--version", ""));
         assertThat(synap.printed("health --server localhost:99999", "")).contains("is not a server address");
         assertThat(synap.printed("health --cacert none.crt", ""))
                 .contains("none.crt: no such file")

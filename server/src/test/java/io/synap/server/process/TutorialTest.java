@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Types every command of docs/tutorial.md from top to bottom, and compares what is printed. */
+/** Types every command of the README and docs/tutorial.md from top to bottom, and compares what is printed. */
 final class TutorialTest {
     private static final Path TUTORIAL = Path.of("..", "docs", "tutorial.md");
     private static final String RESTART = "start it again";
@@ -31,7 +31,8 @@ final class TutorialTest {
     void everyCommandAnswersAsPrinted() throws Exception {
         assumeThat(run("command -v curl redis-cli", folder, Map.of()).lines()).hasSize(2);
         installed = Installation.in(folder.resolve("synap"));
-        String[] parts = Files.readString(TUTORIAL).split(RESTART, -1);
+        // A reader comes from the README, with the same data.
+        String[] parts = (Files.readString(Path.of("..", "README.md")) + Files.readString(TUTORIAL)).split(RESTART, -1);
         assertThat(parts).hasSize(2);
         List<String> typed = new ArrayList<>();
         for (String part : parts) {
