@@ -112,6 +112,9 @@ public final class Shape {
         return switch (type) {
             case "any" -> Map.of();
             case "array" -> Map.of("type", "array", "items", Map.of());
+            // Without a format, generated clients take 32 bits, which hold no time in milliseconds.
+            case "integer" -> Map.of("type", type, "format", "int64");
+            case "number" -> Map.of("type", type, "format", "double");
             default -> Map.of("type", type);
         };
     }

@@ -37,6 +37,10 @@ final class OpenApi {
 
     private static final List<Map<String, Object>> CONDITIONS = List.of(header("If-Match"), header("If-None-Match"));
 
+    private static final Map<String, Object> LOGINS = Map.of(
+            "key", Map.of("type", "http", "scheme", "bearer", "description", "An API key or a token."),
+            "user", Map.of("type", "http", "scheme", "basic", "description", "A user and its password."));
+
     private static final Pattern VARIABLE = Pattern.compile("\\{(\\w+)}");
     private static final String PROBLEM = "#/components/schemas/Problem";
     private static final String SHORT_ERROR = "#/components/schemas/ShortError";
@@ -62,10 +66,13 @@ final class OpenApi {
                         "version",
                         version,
                         "description",
-                        "Key-value over HTTP. Where a short route and a REST route share a path under"
-                                + " /api/v1, the REST route answers."));
+                        "Keys, queues, rooms, topics and channels over HTTP. Where a short route and a REST route"
+                                + " share a path under /api/v1, the REST route answers."));
+        document.put("servers", List.of(Map.of("url", "/")));
+        // The empty requirement stands for a server without accounts.
+        document.put("security", List.of(Map.of("key", List.of()), Map.of("user", List.of()), Map.of()));
         document.put("paths", paths);
-        document.put("components", Map.of("schemas", schemas()));
+        document.put("components", Map.of("schemas", schemas(), "securitySchemes", LOGINS));
         JsonOutput out = new JsonOutput(64 * 1024);
         out.any(document);
         return out.toArray();

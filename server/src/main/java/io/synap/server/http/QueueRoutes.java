@@ -63,11 +63,7 @@ final class QueueRoutes {
                         .to(queues.queues()::describe)
                         .command("queue.stats", "Return the settings and statistics of a queue.")
                         .answers("name:string settings:object stats:object"),
-                Route.get(QUEUE + "/stats")
-                        .command("queue.stats", "Return the statistics of a queue.")
-                        .answers("depth:integer consumers:integer published:integer consumed:integer acked:integer"
-                                + " nacked:integer dead_lettered:integer ready:integer delayed:integer"
-                                + " waiting:integer in_flight:integer dead_letters:integer settings:object"),
+                Route.get(QUEUE + "/stats").command("queue.stats", "Return the statistics of a queue."),
                 Route.delete(QUEUE)
                         .command("queue.delete", "Delete a queue with its messages.")
                         .removing(),
@@ -192,7 +188,9 @@ final class QueueRoutes {
                                 "Receive one message with its payload as bytes; all fields are null if there is none.")
                         .query("wait_ms?:integer lease_ms?:integer ack_deadline_secs?:integer no_ack?:boolean"
                                 + " type?:string")
-                        .answers("message_id:any payload:any priority:any retry_count:any max_retries:any headers:any")
+                        .answers("message_id:any payload:any priority:any retry_count:any max_retries:any headers:any"
+                                + " receipt?:any delivery_count?:any max_deliveries?:any published_ms?:any"
+                                + " lease_deadline_ms?:any")
                         .changing(),
                 Route.post(SHORT_QUEUE + "/ack")
                         .command("queue.ack", "Acknowledge a message.")

@@ -45,6 +45,31 @@ final class OpenApiTest {
     }
 
     @Test
+    void aGeneratedClientCanLogInAndHoldsLargeNumbers() {
+        JsonNode document = JsonInput.read(OpenApi.document(TestRoutes.all(), "1.2.3"));
+        List<String> schemes = new ArrayList<>();
+        for (JsonNode requirement : document.path("security")) {
+            requirement
+                    .fieldNames()
+                    .forEachRemaining(name -> schemes.add(document.at("/components/securitySchemes/" + name + "/scheme")
+                            .asText()));
+        }
+        assertThat(schemes).containsExactly("bearer", "basic");
+        JsonNode set = document.get("paths").get("/api/v1/kv/{key}").get("put");
+        assertThat(set.findValue("expire_at_ms").path("format").asText()).isEqualTo("int64");
+    }
+
+    @Test
+    void answersOfQueuesNameAllTheirFields() {
+        JsonNode paths =
+                JsonInput.read(OpenApi.document(TestRoutes.all(), "1.2.3")).get("paths");
+        assertThat(paths.get("/queue/{queue}/consume/{consumer}").findValues("receipt"))
+                .hasSize(1);
+        assertThat(paths.get("/api/v1/queues/{queue}/stats").findValues("oldest_ready_age_ms"))
+                .hasSize(1);
+    }
+
+    @Test
     void itIsServedAndRoutesAreAllReachable() {
         try (RunningServer server = new RunningServer()) {
             JsonNode document =
