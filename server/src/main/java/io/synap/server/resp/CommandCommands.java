@@ -10,11 +10,22 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** COMMAND: describes all commands. Confined to one event loop. */
 final class CommandCommands {
-    private record Named(String name, CommandSpec spec) {}
+    /** A command, or a subcommand with the specification of its command. */
+    private record Named(String name, CommandSpec spec, int arity, KeySpec keys, List<Named> subcommands) {
+        boolean accepts(int arguments) {
+            return arity >= 0 ? arguments == arity : arguments >= -arity;
+        }
+    }
+
+    /** The arity of subcommands that take a key, although their command has none. Cluster clients look for the key there. */
+    private static final Map<String, Integer> KEY_SUBCOMMANDS = new TreeMap<>(Map.of(
+            "memory|usage", -3, "object|encoding", 3, "object|freq", 3, "object|idletime", 3, "object|refcount", 3));
 
     private final NameTable<Named> byName = new NameTable<>();
     private final List<Named> all = new ArrayList<>();
@@ -23,7 +34,8 @@ final class CommandCommands {
     void register(CommandTable table) {
         for (CommandSpec spec : CommandCatalogue.ALL) {
             if (!spec.redisName().isEmpty()) {
-                Named named = new Named(spec.redisName().toLowerCase(Locale.ROOT), spec);
+                String name = spec.redisName().toLowerCase(Locale.ROOT);
+                Named named = new Named(name, spec, spec.arity(), spec.keys(), keySubcommands(name, spec));
                 byName.put(spec.redisName(), named);
                 all.add(named);
             }
@@ -38,6 +50,13 @@ final class CommandCommands {
         subcommands.add("LIST", -2, "Return the names of commands.", this::list);
         subcommands.add("GETKEYS", -4, "Return the keys of a command.", this::getKeys);
         table.add("COMMAND", subcommands.alone(this::command));
+    }
+
+    private static List<Named> keySubcommands(String name, CommandSpec spec) {
+        return KEY_SUBCOMMANDS.entrySet().stream()
+                .filter(each -> each.getKey().startsWith(name + "|"))
+                .map(each -> new Named(each.getKey(), spec, each.getValue(), KeySpec.AFTER_SUBCOMMAND, List.of()))
+                .toList();
     }
 
     private void command(Call call) {
@@ -68,10 +87,10 @@ final class CommandCommands {
 
     private static void describe(Reply reply, Named command) {
         CommandSpec spec = command.spec();
-        KeySpec keys = spec.keys();
+        KeySpec keys = command.keys();
         reply.array(10);
         reply.bulk(command.name());
-        reply.integer(spec.arity());
+        reply.integer(command.arity());
         reply.set(spec.flags().size() + (keys.isByKeyword() ? 1 : 0));
         spec.flags().forEach(flag -> reply.simple(flag.text()));
         if (keys.isByKeyword()) {
@@ -84,8 +103,9 @@ final class CommandCommands {
         reply.set(categories.size());
         categories.forEach(reply::simple);
         reply.set(0);
-        describeKeys(reply, spec);
-        reply.array(0);
+        describeKeys(reply, spec, keys);
+        reply.array(command.subcommands().size());
+        command.subcommands().forEach(each -> describe(reply, each));
     }
 
     private static List<String> categories(CommandSpec spec) {
@@ -107,8 +127,7 @@ final class CommandCommands {
         return categories;
     }
 
-    private static void describeKeys(Reply reply, CommandSpec spec) {
-        KeySpec keys = spec.keys();
+    private static void describeKeys(Reply reply, CommandSpec spec, KeySpec keys) {
         if (!keys.any()) {
             reply.set(0);
             return;
@@ -196,16 +215,20 @@ final class CommandCommands {
     }
 
     private void getKeys(Call call) {
-        Named wanted = named(call, 2);
-        if (wanted == null) {
+        Named command = named(call, 2);
+        if (command == null) {
             throw Call.error("Invalid command specified");
         }
-        KeySpec keys = wanted.spec().keys();
+        Named wanted = command.subcommands().stream()
+                .filter(each -> each.name().equalsIgnoreCase(command.name() + "|" + call.text(3)))
+                .findFirst()
+                .orElse(command);
+        KeySpec keys = wanted.keys();
         if (!keys.any()) {
             throw Call.error("The command has no key arguments");
         }
         int count = call.count() - 2;
-        if (!wanted.spec().accepts(count)) {
+        if (!wanted.accepts(count)) {
             throw Call.error("Invalid number of arguments specified for command");
         }
         List<Integer> found = keys(keys, call.arguments(), 2);

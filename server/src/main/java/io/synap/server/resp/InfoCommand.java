@@ -18,7 +18,7 @@ final class InfoCommand {
     static final String REDIS_VERSION = "7.0.15";
 
     private static final List<String> SECTIONS =
-            List.of("server", "clients", "memory", "persistence", "stats", "replication", "cpu", "keyspace");
+            List.of("server", "clients", "memory", "persistence", "stats", "replication", "cpu", "cluster", "keyspace");
     private static final double MEBIBYTE = 1024.0 * 1024.0;
 
     private final RespShared shared;
@@ -70,6 +70,7 @@ final class InfoCommand {
             case "stats" -> statistics(lines);
             case "replication" -> replication.describe(lines);
             case "cpu" -> cpu(lines);
+            case "cluster" -> lines.put("cluster_enabled", shared.node().leadership() == null ? 0 : 1);
             default -> keyspace(lines);
         }
         shared.admin().info(name, lines::put);

@@ -331,6 +331,11 @@ class RespTranscriptTest {
             assertThat(client.call("SAVE")).isEqualTo("+OK\r\n");
             assertThat(client.call("LASTSAVE")).isEqualTo(":" + RespTestServer.SNAPSHOT_MILLIS / 1000 + "\r\n");
             assertThat(client.call("INFO", "server")).contains("redis_version:7.0.15\r\n");
+            assertThat(client.call("INFO")).contains("# Cluster\r\ncluster_enabled:0\r\n");
+            assertThat(client.call("COMMAND", "GETKEYS", "MEMORY", "usage", "a", "SAMPLES", "1"))
+                    .isEqualTo("*1\r\n$1\r\na\r\n");
+            assertThat(client.call("COMMAND", "INFO", "OBJECT"))
+                    .containsPattern("object\\|freq\r\n:3\r\n[^:]*:2\r\n:2\r\n:1\r\n");
             assertThat(client.call("CLIENT", "LIST")).contains(" cmd=client|list ");
             assertThat(client.call("COMMAND", "COUNT")).startsWith(":");
         }
