@@ -214,9 +214,6 @@ public final class Groups {
                     shard, ErrorCode.NO_LEADER, "group " + owner + " of the cluster has no leader; retry later");
         }
         int shown = Slots.shardOfSlot(slot) == shard ? slot : Slots.firstSlot(shard);
-        return new ShardAwayException(
-                shard,
-                ErrorCode.MOVED,
-                shown + " " + leader.host() + ":" + leader.ports().resp());
+        return new ShardAwayException(shard, ErrorCode.MOVED, shown + " " + RedisAddress.of(leader));
     }
 }

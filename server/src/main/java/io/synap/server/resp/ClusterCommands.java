@@ -9,6 +9,7 @@ import io.synap.server.node.Groups;
 import io.synap.server.node.Leadership;
 import io.synap.server.node.Leadership.Server;
 import io.synap.server.node.Node;
+import io.synap.server.node.RedisAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -88,9 +89,7 @@ final class ClusterCommands {
                 .findFirst()
                 .map(first -> Slots.slotOf(arguments.address(first), arguments.length(first)))
                 .orElse(0);
-        throw new SynapException(
-                ErrorCode.MOVED,
-                slot + " " + leader.host() + ":" + leader.ports().resp());
+        throw new SynapException(ErrorCode.MOVED, slot + " " + RedisAddress.of(leader));
     }
 
     private static void keySlot(Call call) {
@@ -203,7 +202,7 @@ final class ClusterCommands {
                 reply.integer(range[1]);
                 for (Server each : part.members) {
                     reply.array(4);
-                    reply.bulk(each.host());
+                    reply.bulk(RedisAddress.host(each));
                     reply.integer(each.ports().resp());
                     reply.bulk(part.id(each));
                     reply.map(0);
@@ -227,8 +226,8 @@ final class ClusterCommands {
                 reply.map(7);
                 reply.field("id", part.id(each));
                 reply.field("port", each.ports().resp());
-                reply.field("ip", each.host());
-                reply.field("endpoint", each.host());
+                reply.field("ip", RedisAddress.host(each));
+                reply.field("endpoint", RedisAddress.host(each));
                 reply.field("role", part.leads(each) ? "master" : "replica");
                 reply.field("replication-offset", 0);
                 reply.field("health", "online");
@@ -243,8 +242,7 @@ final class ClusterCommands {
                 boolean leads = part.leads(each);
                 StringJoiner line = new StringJoiner(" ", "", "\n");
                 line.add(part.id(each));
-                line.add(each.host() + ":" + each.ports().resp() + "@"
-                        + each.ports().resp());
+                line.add(RedisAddress.of(each) + "@" + each.ports().resp());
                 line.add((part.id(each).equals(ownId()) ? "myself," : "") + (leads ? "master" : "slave"));
                 line.add(leads ? "-" : part.id(part.members.getFirst()));
                 line.add("0 0 " + part.group + " connected");
