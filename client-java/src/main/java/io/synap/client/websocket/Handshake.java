@@ -10,6 +10,7 @@ import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.Locale;
+import java.util.regex.Pattern;
 
 /** A client's opening handshake (RFC 6455, section 4.1). Stateless. */
 final class Handshake {
@@ -17,6 +18,9 @@ final class Handshake {
     private static final String GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
     private static final int KEY_BYTES = 16;
     private static final int HEAD_BYTES_MAX = 16 * 1024;
+
+    /** A proxy can send such responses before the final one (RFC 9110, section 15.2). */
+    private static final Pattern INTERIM = Pattern.compile("HTTP/1\\.\\d 1(?!01)\\d\\d");
 
     private Handshake() {}
 
@@ -37,7 +41,11 @@ final class Handshake {
                 + key + "\r\nSec-WebSocket-Protocol: " + SUBPROTOCOL
                 + (authorization.isEmpty() ? "" : "\r\nAuthorization: " + authorization) + "\r\n\r\n";
         out.write(request.getBytes(StandardCharsets.UTF_8));
-        check(in.head(HEAD_BYTES_MAX), answer(key));
+        String head = in.head(HEAD_BYTES_MAX);
+        while (INTERIM.matcher(head).lookingAt()) {
+            head = in.head(HEAD_BYTES_MAX);
+        }
+        check(head, answer(key));
     }
 
     private static void check(String head, String accept) throws ProtocolException {
@@ -51,7 +59,10 @@ final class Handshake {
             if (status[1].equals("401")) {
                 throw new LoginRefusedException();
             }
-            throw new ProtocolException("the server answered " + status[1] + words);
+            String hint = status[1].equals("403")
+                    ? "; check that http.server_names of the server has the name in the endpoint"
+                    : "";
+            throw new ProtocolException("the server answered " + status[1] + words + hint);
         }
         if (!header(lines, "upgrade").equalsIgnoreCase("websocket")
                 || !header(lines, "sec-websocket-accept").equals(accept)) {

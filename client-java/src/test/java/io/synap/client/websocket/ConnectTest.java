@@ -172,6 +172,28 @@ final class ConnectTest {
     }
 
     @Test
+    void anUnknownNameOfTheServerIsExplained() throws Exception {
+        assertThat(afterTrying(wire -> {
+                    wire.handshakeRequest();
+                    wire.raw("HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n");
+                }))
+                .contains("403 Forbidden", "http.server_names");
+    }
+
+    @Test
+    void interimResponsesBeforeTheHandshakeAreSkipped() throws Exception {
+        Script hinting = wire -> {
+            wire.raw("HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n");
+            wire.performHandshake().answerAll();
+        };
+        try (ScriptedServer server = new ScriptedServer(hinting);
+                WebSocketTransport client = client(server.uri())) {
+            assertThat(result(call(client, Clients.READ))).isEqualTo("done");
+            assertThat(server.accepted()).isEqualTo(1);
+        }
+    }
+
+    @Test
     void somethingElseListensThere() throws Exception {
         assertThat(afterTrying(wire -> wire.raw("220 mail.example ESMTP\r\n\r\n")))
                 .contains("does not speak HTTP");
