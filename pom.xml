@@ -23,6 +23,7 @@
     <module>replication</module>
     <module>client-java</module>
     <module>cli</module>
+    <module>analysis</module>
     <module>server</module>
     <module>docs/examples</module>
     <module>bench</module>
@@ -113,6 +114,11 @@
       <dependency>
         <groupId>io.synap</groupId>
         <artifactId>synap-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.synap</groupId>
+        <artifactId>synap-analysis</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -18,6 +18,10 @@
     </dependency>
     <dependency>
       <groupId>io.synap</groupId>
+      <artifactId>synap-analysis</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.synap</groupId>
       <artifactId>synap-cli</artifactId>
     </dependency>
     <dependency>

@@ -36,8 +36,8 @@ final class ArchitectureTest {
 
     @Test
     void everyModuleIsRead() {
-        for (String module :
-                List.of("protocol", "engine", "replication", "client", "cli", "server", "examples", "bench")) {
+        for (String module : List.of(
+                "protocol", "engine", "replication", "client", "cli", "analysis", "server", "examples", "bench")) {
             assertThat(CLASSES.stream().map(JavaClass::getPackageName))
                     .as(module)
                     .anyMatch(name -> name.startsWith("io.synap." + module));

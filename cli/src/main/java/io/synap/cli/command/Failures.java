@@ -61,7 +61,7 @@ public final class Failures {
     }
 
     /** A reader that closes the pipe, as {@code head} does, is not an error. */
-    private static boolean isClosedPipe(String message) {
+    public static boolean isClosedPipe(String message) {
         String text = message.toLowerCase(Locale.ROOT);
         return text.contains("broken pipe") || text.contains("pipe closed") || text.contains("being closed");
     }

@@ -20,6 +20,7 @@ import picocli.CommandLine.IVersionProvider;
             DoctorCommand.class,
             BackupCommand.class,
             RestoreCommand.class,
+            LogsCommand.class,
             HelpCommand.class
         })
 public final class SynapCommand {

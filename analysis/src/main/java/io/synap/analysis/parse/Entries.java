@@ -1,0 +1,118 @@
+package io.synap.analysis.parse;
+
+import java.util.List;
+
+/**
+ * Finds the lines that belong to the entry before them: blank lines, indented lines, and the stack traces of Java, Python, Go,
+ * Node.js and Rust. Confined to one thread; it sees the lines of one source in order.
+ */
+public final class Entries {
+    private enum State {
+        /** There is no entry, or it starts with blanks itself, as in a log with padded numbers. */
+        NONE,
+        FIRST_LINE,
+        CONTINUED,
+        /** The next line that is not indented names the exception. */
+        PYTHON_FRAMES,
+        /** Functions are not indented. */
+        GO_FRAMES
+    }
+
+    private static final List<String> CONTINUATIONS = List.of(
+            "Caused by:",
+            "During handling of the above exception",
+            "The above exception was the direct cause",
+            "stack backtrace:",
+            "note: run with `RUST_BACKTRACE",
+            "note: Some details are omitted",
+            "[signal SIG");
+
+    private static final int CLASS_CHARS_MAX = 256;
+
+    private State state = State.NONE;
+    private boolean started;
+    /** Rust writes the message of a panic on the next line. */
+    private boolean awaitsMessage;
+
+    /** Whether this line continues the entry of the line before it. */
+    public boolean continues(String line) {
+        boolean isBlank = line.isBlank();
+        if (started && (isBlank || continuesTrace(line))) {
+            return true;
+        }
+        started = true;
+        awaitsMessage = line.startsWith("thread '") && line.endsWith(":") && line.contains(" panicked at ");
+        if (isBlank || isIndented(line)) {
+            state = State.NONE;
+        } else {
+            state = line.startsWith("Traceback (")
+                    ? State.PYTHON_FRAMES
+                    : isException(line) ? State.CONTINUED : State.FIRST_LINE;
+        }
+        return false;
+    }
+
+    private boolean continuesTrace(String line) {
+        if (state == State.NONE) {
+            return false;
+        }
+        if (line.startsWith("Traceback (")) {
+            state = State.PYTHON_FRAMES;
+        } else if (line.startsWith("goroutine ") && line.endsWith("]:")) {
+            state = State.GO_FRAMES;
+        } else if (isIndented(line)) {
+            state = state == State.FIRST_LINE ? State.CONTINUED : state;
+        } else if (awaitsMessage || isPartOfTrace(line)) {
+            state = state == State.GO_FRAMES ? state : State.CONTINUED;
+        } else {
+            return false;
+        }
+        awaitsMessage = false;
+        return true;
+    }
+
+    private boolean isPartOfTrace(String line) {
+        for (String each : CONTINUATIONS) {
+            if (line.startsWith(each)) {
+                return true;
+            }
+        }
+        return switch (state) {
+            case FIRST_LINE -> isException(line);
+            case PYTHON_FRAMES -> nameEnd(line) > 0;
+            case GO_FRAMES -> line.startsWith("created by ") || isCall(line);
+            // Node.js writes the properties of an error in braces.
+            case CONTINUED -> line.equals("}");
+            case NONE -> false;
+        };
+    }
+
+    private static boolean isIndented(String line) {
+        return line.charAt(0) == ' ' || line.charAt(0) == '\t';
+    }
+
+    private static boolean isCall(String line) {
+        int open = line.indexOf('(');
+        return open > 0 && line.endsWith(")") && line.lastIndexOf(' ', open) < 0;
+    }
+
+    /** "Error: …" is an ordinary message too, so the name must say more. */
+    private static boolean isException(String line) {
+        int end = nameEnd(line);
+        return line.startsWith("Exception", end - "Exception".length())
+                || (end > "Error".length() && line.startsWith("Error", end - "Error".length()));
+    }
+
+    /** The end of the name of a class that is the whole line or stands before a colon; 0 if the line has none. */
+    private static int nameEnd(String line) {
+        if (!Character.isJavaIdentifierStart(line.charAt(0))) {
+            return 0;
+        }
+        int end = 1;
+        while (end < Math.min(line.length(), CLASS_CHARS_MAX)
+                && (Character.isJavaIdentifierPart(line.charAt(end)) || line.charAt(end) == '.')) {
+            end++;
+        }
+        return end == line.length() || line.startsWith(": ", end) ? end : 0;
+    }
+}

@@ -1,0 +1,132 @@
+package io.synap.analysis.parse;
+
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.nio.charset.Charset;
+import java.util.Arrays;
+import java.util.regex.Pattern;
+import java.util.zip.GZIPInputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the lines of a log as people have them: compressed with gzip or not; in UTF-8, UTF-16 or Windows-1252; with CRLF;
+ * with the colours of a terminal. A line ends at a line feed, or at a carriage return if the start of the log
+ * has only those. Confined to one thread.
+ */
+public final class LineReader {
+    /** The rest of a longer line is skipped. */
+    public static final int LINE_BYTES_MAX = 64 << 10;
+
+    private static final Charset WINDOWS = Charset.forName("windows-1252");
+    private static final char REPLACEMENT = '\uFFFD';
+    private static final char BYTE_ORDER_MARK = '\uFEFF';
+    private static final char NO_BREAK_SPACE = '\u00A0';
+    private static final char ESCAPE = 0x1b;
+    private static final Pattern COLOUR = Pattern.compile(ESCAPE + "\\[[0-9;]{0,32}[mK]");
+    private static final int GUESS_BYTES = 256;
+
+    private final InputStream in;
+    private final Charset charset;
+    private final byte[] lineFeed;
+    private final byte[] buffer = new byte[LINE_BYTES_MAX];
+    private final byte[] line = new byte[LINE_BYTES_MAX];
+    private int position;
+    private int limit;
+    private long cutLines;
+
+    /** Reads the start of the input, to find its format. */
+    public LineReader(InputStream input) throws IOException {
+        in = decompressed(input);
+        limit = in.readNBytes(buffer, 0, buffer.length);
+        charset = guessCharset();
+        String start = new String(buffer, 0, limit, charset);
+        lineFeed = (start.contains("\r") && !start.contains("\n") ? "\r" : "\n").getBytes(charset);
+    }
+
+    private static InputStream decompressed(InputStream input) throws IOException {
+        PushbackInputStream in = new PushbackInputStream(input, 2);
+        byte[] start = in.readNBytes(2);
+        in.unread(start);
+        return Arrays.equals(start, new byte[] {0x1f, (byte) 0x8b}) ? new GZIPInputStream(in, LINE_BYTES_MAX) : in;
+    }
+
+    /** UTF-16 has a byte order mark, or a zero in every second byte of ASCII text. */
+    private Charset guessCharset() {
+        int pairs = Math.min(limit, GUESS_BYTES) / 2;
+        int little = 0;
+        int big = 0;
+        for (int i = 0; i < 2 * pairs; i += 2) {
+            little += buffer[i] > 0 && buffer[i + 1] == 0 ? 1 : 0;
+            big += buffer[i] == 0 && buffer[i + 1] > 0 ? 1 : 0;
+        }
+        int mark = (buffer[0] & 0xff) << 8 | (buffer[1] & 0xff);
+        if (mark == Character.reverseBytes(BYTE_ORDER_MARK) || little > pairs / 2) {
+            return UTF_16LE;
+        }
+        return mark == BYTE_ORDER_MARK || big > pairs / 2 ? UTF_16BE : UTF_8;
+    }
+
+    /** The next line without its end; null after the last one. */
+    public @Nullable String next() throws IOException {
+        long length = 0;
+        boolean ended = false;
+        while (!ended && (position < limit || fill())) {
+            int end = lineEnd();
+            if (length < line.length) {
+                System.arraycopy(
+                        buffer, position, line, (int) length, (int) Math.min(end - position, line.length - length));
+            }
+            length += end - position;
+            ended = end < limit;
+            position = Math.min(limit, end + lineFeed.length);
+        }
+        cutLines += length > line.length ? 1 : 0;
+        return length == 0 && !ended ? null : cleaned(decoded((int) Math.min(length, line.length)));
+    }
+
+    /** How many lines were longer than {@link #LINE_BYTES_MAX}. */
+    public long cutLines() {
+        return cutLines;
+    }
+
+    private boolean fill() throws IOException {
+        position = 0;
+        limit = in.readNBytes(buffer, 0, buffer.length);
+        return limit > 0;
+    }
+
+    private int lineEnd() {
+        int last = lineFeed.length - 1;
+        for (int i = position; i + last < limit; i += lineFeed.length) {
+            if (buffer[i] == lineFeed[0] && buffer[i + last] == lineFeed[last]) {
+                return i;
+            }
+        }
+        return limit;
+    }
+
+    /** Each line decides for itself, because programs with different encodings can write to one file. */
+    private String decoded(int length) {
+        String text = new String(line, 0, length, charset);
+        int replaced = text.indexOf(REPLACEMENT);
+        boolean isCutCharacter = length == line.length && replaced == text.length() - 1;
+        if (replaced < 0 || isCutCharacter || !charset.equals(UTF_8)) {
+            return text;
+        }
+        byte[] again = text.getBytes(UTF_8);
+        return Arrays.equals(again, 0, again.length, line, 0, length) ? text : new String(line, 0, length, WINDOWS);
+    }
+
+    /** Files that were joined have a byte order mark in the middle. */
+    private static String cleaned(String text) {
+        int from = !text.isEmpty() && text.charAt(0) == BYTE_ORDER_MARK ? 1 : 0;
+        String plain = text.substring(from, text.endsWith("\r") ? text.length() - 1 : text.length())
+                .replace(NO_BREAK_SPACE, ' ');
+        return plain.indexOf(ESCAPE) < 0 ? plain : COLOUR.matcher(plain).replaceAll("");
+    }
+}

@@ -1,0 +1,180 @@
+package io.synap.analysis.pattern;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The tokens of one message, each as a number and as a place in the message. A word is a negative hash, a punctuation mark
+ * is its character, and a variable is {@link #VARIABLE}. Lists of variables shrink to one while they are added, so that their
+ * length does not change the pattern. Confined to one thread, and used again for the next message.
+ */
+final class Tokens {
+    /** A set of positions fits into a {@code long}. */
+    static final int COUNT_MAX = 60;
+
+    /** A value that looks like a variable, such as a number. */
+    static final int VARIABLE = 0;
+
+    /** Only in patterns: a position where words were seen to vary. It matches a word or a variable. */
+    static final int ANY = 1;
+
+    static final String PLACEHOLDER = "<*>";
+
+    private static final String LIST_MARKS = ",:;|-";
+    private static final int REPEAT_TOKENS_MAX = 8;
+
+    private final int[] values = new int[COUNT_MAX];
+    private final int[] starts = new int[COUNT_MAX];
+    private final int[] ends = new int[COUNT_MAX];
+    /** Where the constant text of a token ends; a variable follows if this is before its end. */
+    private final int[] constantEnds = new int[COUNT_MAX];
+
+    private String line = "";
+    private int count;
+
+    static boolean isWord(int token) {
+        return token < 0;
+    }
+
+    static boolean isMark(int token) {
+        return token > ANY;
+    }
+
+    void clear(String next) {
+        line = next;
+        count = 0;
+    }
+
+    boolean isFull() {
+        return count == COUNT_MAX;
+    }
+
+    /** The token at this distance from the end, counted from 1; a blank if there are fewer. */
+    int last(int distance) {
+        return distance > count ? ' ' : values[count - distance];
+    }
+
+    void mark(int start, int end) {
+        char mark = line.charAt(start);
+        add(mark, start, end, end);
+        if (mark == ')' && last(2) == VARIABLE && last(3) == '(' && last(4) == VARIABLE) {
+            // The same value in another form: 1190 bytes (1.16 KB).
+            count -= 3;
+        }
+        dropRepeat();
+    }
+
+    /** Adds a word. Characters from {@code constantEnd} on, such as the 0 of eth0, can vary. */
+    void word(int start, int constantEnd, int end) {
+        int hash = constantEnd < end ? 1 : 0;
+        for (int i = start; i < constantEnd; i++) {
+            hash = (hash ^ line.charAt(i)) * 0x01000193;
+        }
+        add(hash | Integer.MIN_VALUE, start, constantEnd, end);
+        dropRepeat();
+    }
+
+    void variable(int start, int end) {
+        if (last(2) == VARIABLE && isMark(last(1)) && LIST_MARKS.indexOf(last(1)) >= 0) {
+            count--;
+        }
+        if (last(1) != VARIABLE) {
+            add(VARIABLE, start, start, end);
+            dropRepeat();
+        }
+    }
+
+    private void add(int value, int start, int constantEnd, int end) {
+        if (!isFull()) {
+            values[count] = value;
+            starts[count] = start;
+            constantEnds[count] = constantEnd;
+            ends[count++] = end;
+        }
+    }
+
+    /** Drops the last tokens if they contain a variable and repeat those before them. */
+    private void dropRepeat() {
+        int token = values[count - 1];
+        for (int length = 1; length <= REPEAT_TOKENS_MAX && 2 * length <= count; length++) {
+            int from = count - length;
+            if (values[from - 1] == token
+                    && Arrays.equals(values, from - length, from, values, from, count)
+                    && hasVariable(from, count)) {
+                count = from;
+                return;
+            }
+        }
+    }
+
+    private boolean hasVariable(int from, int to) {
+        for (int i = from; i < to; i++) {
+            if (constantEnds[i] < ends[i] || values[i] == VARIABLE) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    int words() {
+        int words = 0;
+        for (int i = 0; i < count; i++) {
+            words += isWord(values[i]) ? 1 : 0;
+        }
+        return words;
+    }
+
+    /**
+     * The hashes of the simpler messages that have a plain variable in place of a value of several tokens, such as LOCAL(0).
+     */
+    List<Long> simplerHashes() {
+        List<Long> hashes = new ArrayList<>();
+        for (int from = 0, next = 1; next <= count; next++) {
+            if (next == count || startsAfterBlank(next)) {
+                int to = isMark(values[next - 1]) && ",;:.".indexOf(values[next - 1]) >= 0 ? next - 1 : next;
+                if (to - from > 1 && hasVariable(from, to) && words() > 2) {
+                    int[] simpler = toArray();
+                    simpler[from] = VARIABLE;
+                    System.arraycopy(values, to, simpler, from + 1, count - to);
+                    hashes.add(hash(simpler, count - (to - from - 1)));
+                }
+                from = next;
+            }
+        }
+        return hashes;
+    }
+
+    private boolean startsAfterBlank(int index) {
+        return index > 0 && Masker.isBlank(line.charAt(starts[index] - 1));
+    }
+
+    int[] toArray() {
+        return Arrays.copyOf(values, count);
+    }
+
+    long hash() {
+        return hash(values, count);
+    }
+
+    /** Ids of patterns are such hashes, so this function must never change. */
+    static long hash(int[] tokens, int count) {
+        long hash = count + 1L;
+        for (int i = 0; i < count; i++) {
+            hash = (hash ^ tokens[i]) * 0x9E3779B97F4A7C15L;
+            hash ^= hash >>> 29;
+        }
+        return hash;
+    }
+
+    /** The text of each token in a template, after a blank if the message has one there. */
+    String[] pieces() {
+        String[] pieces = new String[count];
+        for (int i = 0; i < count; i++) {
+            pieces[i] = (startsAfterBlank(i) ? " " : "")
+                    + line.substring(starts[i], constantEnds[i])
+                    + (values[i] == VARIABLE || constantEnds[i] < ends[i] ? PLACEHOLDER : "");
+        }
+        return pieces;
+    }
+}

@@ -1,0 +1,64 @@
+package io.synap.analysis.file;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestReporter;
+
+/**
+ * Compares the patterns with the labels of Loghub (https://github.com/logpai/loghub). Its licence is for research, so the
+ * data is not part of this project: {@code -Dsynap.loghub} names its folder.
+ */
+class AccuracyTest {
+    private static final Path LOGHUB = Path.of(System.getProperty("synap.loghub", "../../shared/data/loghub"));
+    private static final Pattern LABEL = Pattern.compile(",(E\\d+),");
+
+    private static Set<List<Integer>> groups(List<String> labels) {
+        return new HashSet<>(IntStream.range(0, labels.size())
+                .boxed()
+                .collect(Collectors.groupingBy(labels::get))
+                .values());
+    }
+
+    /** The share of lines whose pattern has exactly the lines of one label. */
+    private static double accuracy(Path log) throws IOException {
+        List<String> labels = Files.readAllLines(Path.of(log + "_structured.csv")).stream()
+                .skip(1)
+                .map(row -> LABEL.matcher(row).results().toList().getLast().group(1))
+                .toList();
+        Set<List<Integer>> right = groups(FileMinerTest.column(Files.readAllBytes(log), 1));
+        right.retainAll(groups(labels));
+        return right.stream().mapToInt(List::size).sum() / (double) labels.size();
+    }
+
+    @Test
+    void almostAllLinesAreGroupedAsTheirLabelsSay(TestReporter reporter) throws IOException {
+        assumeTrue(Files.isDirectory(LOGHUB), "the sample logs are absent");
+        Map<String, Double> bySet = new TreeMap<>();
+        try (Stream<Path> files = Files.walk(LOGHUB)) {
+            for (Path log :
+                    files.filter(each -> each.toString().endsWith("_2k.log")).toList()) {
+                bySet.put(log.getFileName().toString(), accuracy(log));
+            }
+        }
+        reporter.publishEntry(bySet.toString());
+        assertThat(bySet)
+                .isNotEmpty()
+                .allSatisfy((set, accuracy) -> assertThat(accuracy).as(set).isGreaterThan(0.9));
+        assertThat(bySet.values().stream().mapToDouble(each -> each).average().orElseThrow())
+                .isGreaterThan(0.95);
+    }
+}

@@ -1,0 +1,106 @@
+package io.synap.analysis.pattern;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class MinerTest {
+    private static final List<String> NAMES =
+            List.of("ann bob cid dan eve fay gus hal ivy joe kim lee max ned oli pam".split(" "));
+
+    private final List<LogPattern> ended = new ArrayList<>();
+    private final Miner miner = new Miner(1 << 20, ended::add);
+
+    private LogPattern add(String message) {
+        return miner.add(message, 0);
+    }
+
+    private void addNames(String format, int from, int to) {
+        NAMES.subList(from, to).forEach(name -> add(format.replace("%", name)));
+    }
+
+    private List<String> templates() {
+        return miner.patterns().stream().map(LogPattern::template).toList();
+    }
+
+    @Test
+    void theFourthWordAtAPositionMakesItAVariable() {
+        LogPattern first = add("user ann has left");
+        String id = first.id();
+        LogPattern second = add("user bob has left");
+        add("user cid has left");
+        assertThat(templates()).hasSize(3);
+
+        add("user dan has left");
+        assertThat(templates()).containsExactly("user <*> has left");
+        assertThat(second.current().id()).isEqualTo(id);
+        assertThat(ended).hasSize(3).contains(second);
+        assertThat(add("user 42 has left")).isSameAs(first);
+    }
+
+    @Test
+    void theFirstWordAndSeveralPositionsNeedEightWords() {
+        for (String format : List.of("% has logged in", "copy from % to % is done")) {
+            addNames(format, 0, 7);
+        }
+        assertThat(templates()).hasSize(14);
+        for (String format : List.of("% has logged in", "copy from % to % is done")) {
+            addNames(format, 7, 8);
+        }
+        assertThat(templates()).containsExactly("<*> has logged in", "copy from <*> to <*> is done");
+    }
+
+    @Test
+    void aSingleConstantWordNeedsSixteenAndNoneNeverMerges() {
+        addNames("removing %", 0, 15);
+        assertThat(templates()).hasSize(15);
+        addNames("removing %", 15, 16);
+        assertThat(templates()).containsExactly("removing <*>");
+        addNames("%", 0, 16);
+        assertThat(templates()).hasSize(17);
+    }
+
+    @Test
+    void aWordInThePlaceOfAVariableIsOne() {
+        add("connected to 10.0.0.1 at once");
+        add("connected to localhost at once");
+        add("connected to LOCAL(0) at once");
+        assertThat(templates()).containsExactly("connected to <*> at once");
+    }
+
+    @Test
+    void wordsBeforeAVariableAnnounceOneElsewhere() {
+        addNames("opened for user % today", 0, 4);
+        addNames("closed for user %", 0, 2);
+        assertThat(templates()).containsExactly("opened for user <*> today", "closed for user <*>");
+    }
+
+    /** Programs keep ids, so a later version must give the same. */
+    @Test
+    void anIdFollowsFromTheMessageAlone() {
+        assertThat(add("Listening on port 15500").id()).isEqualTo("pba61d64f2e447bd2");
+    }
+
+    @Test
+    void theLeastRecentlySeenPatternsAreEvicted() {
+        LogPattern rare = add("this happens once");
+        LogPattern frequent = add("this is a frequent message");
+        Random random = new Random(1);
+        for (int i = 0; i < 20_000; i++) {
+            add(word(random) + " " + word(random) + " " + word(random));
+            assertThat(add("this is a frequent message")).isSameAs(frequent);
+        }
+        assertThat(miner.patterns()).hasSizeBetween(1_000, 3_000).doesNotContain(rare);
+        assertThat(miner.evicted())
+                .isEqualTo(ended.size())
+                .isEqualTo(20_002 - miner.patterns().size());
+        assertThat(add("this happens once").id()).isEqualTo(rare.id());
+    }
+
+    private static String word(Random random) {
+        return new String(random.ints(8, 'g', 'z').toArray(), 0, 8);
+    }
+}
