@@ -2,6 +2,7 @@ package io.synap.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
 import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.Connections;
 import io.synap.cli.command.TerminalInfo;
@@ -10,6 +11,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -77,6 +79,26 @@ final class UsageTest {
     void aGroupWithoutACommandPrintsItsCommands() {
         assertThat(run("kv")).isEqualTo(2);
         assertThat(errors()).contains("getset").contains("Set the value of a key");
+    }
+
+    @Test
+    void aProxyWithoutItsServerIsLikeAMissingServer() throws IOException {
+        HttpServer proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        proxy.createContext("/", request -> {
+            request.sendResponseHeaders(502, -1);
+            request.close();
+        });
+        proxy.start();
+        try {
+            assertThat(run(
+                            "health",
+                            "--server",
+                            "127.0.0.1:" + proxy.getAddress().getPort()))
+                    .isEqualTo(4);
+        } finally {
+            proxy.stop(0);
+        }
+        assertThat(errors()).contains("a proxy answers 502");
     }
 
     @Test

@@ -33,11 +33,14 @@ public final class StartRefusedException extends IOException {
 
     /** Stored data is damaged; a repair is possible. */
     static StartRefusedException damaged(Path directory, String what, String loss) {
+        // The commands are copied into a shell.
+        String path = directory.toString();
+        String word = path.matches("[\\w./-]+") ? path : "'" + path.replace("'", "'\\''") + "'";
         return new StartRefusedException("""
             %s
             Nothing was changed. %s
             To see what a repair would do:  ./synap doctor --data %s
             To repair and lose that data:  ./synap doctor --data %s --repair\
-            """.formatted(what, loss, directory, directory), true);
+            """.formatted(what, loss, word, word), true);
     }
 }

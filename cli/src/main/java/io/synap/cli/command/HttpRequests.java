@@ -77,6 +77,13 @@ public final class HttpRequests {
         if (response.statusCode() < 400) {
             return response.body();
         }
+        if (response.statusCode() >= 502 && !response.body().startsWith("{")) {
+            // A proxy may have passed on the request before it lost the server.
+            throw SynapClientException.of(
+                    method.equals("GET") ? ClientFault.NOT_CONNECTED : ClientFault.CONNECTION_LOST,
+                    "a proxy answers " + response.statusCode() + " in the place of the server",
+                    null);
+        }
         Value problem = document(response.body());
         throw SynapClientException.ofServer(
                 problem.get("code").textIfAny().orElse("HTTP_" + response.statusCode()),

@@ -136,7 +136,7 @@ final class BackupCommand implements Callable<Integer> {
             HttpRequest.Builder request = HttpRequest.newBuilder(address.http("/api/v1/backups?name=" + name))
                     .POST(HttpRequest.BodyPublishers.noBody());
             HttpResponse<String> answer =
-                    client.send(Login.of(System.getenv()).addTo(request).build(), HttpResponse.BodyHandlers.ofString());
+                    send(client, Login.of(System.getenv()).addTo(request).build(), address);
             if (answer.statusCode() == UNAUTHORIZED
                     || (answer.statusCode() == FORBIDDEN && answer.body().contains("NO_PERMISSION"))) {
                 throw new IOException("the server at " + address
@@ -156,6 +156,20 @@ final class BackupCommand implements Callable<Integer> {
                             + "; name its authority in SYNAP_CACERT, and use a name that it contains, with --server"
                             + " https://NAME:PORT",
                     refused);
+        }
+    }
+
+    private static HttpResponse<String> send(HttpClient client, HttpRequest request, ServerAddress address)
+            throws IOException, InterruptedException {
+        try {
+            return client.send(request, HttpResponse.BodyHandlers.ofString());
+        } catch (ConnectException | SSLException known) {
+            throw known;
+        } catch (IOException lost) {
+            throw new IOException(
+                    "the server at " + address + " has not answered (" + lost.getMessage()
+                            + "); name its port for HTTP with --server HOST:PORT, with TLS https://HOST:PORT",
+                    lost);
         }
     }
 
