@@ -79,6 +79,17 @@ final class LauncherTest {
     }
 
     @Test
+    void theLauncherIgnoresCdpathAndExplainsACopyOfItself() throws Exception {
+        Path relative = folder.relativize(installed.resolve("synap"));
+        Path copy = Files.copy(installed.resolve("synap"), folder.resolve("copy"));
+
+        assertThat(run(Map.of("CDPATH", "."), relative, "--version")).endsWith("[0]");
+        assertThat(run(Map.of(), copy, "server"))
+                .contains("make a symbolic link")
+                .endsWith("[1]");
+    }
+
+    @Test
     void aBackupAsksTheServerOfTheEnvironment() throws Exception {
         try (ServerProcess server = ServerProcess.start(folder.resolve("data"))) {
             Path backup = folder.resolve("backup");
