@@ -375,6 +375,15 @@ public final class Group {
         }
     }
 
+    /** Removes a member for good, as {@link #change} does: it does not return as a spare. */
+    public void remove(String name, ClusterStatus present) throws IOException {
+        Roll roll = Roll.of(this, present.leader());
+        roll.exchangeWithOthers(this, name);
+        roll.remove(name);
+        roll.exchangeWithOthers(this, name);
+        change(present.without(name), present);
+    }
+
     private void propose(List<Member> next, ClusterStatus present) throws IOException {
         var _ = ask(present.leader(), CHANGE_TIME_MAX, client -> {
             RaftClientReply reply = client.admin()

@@ -30,6 +30,7 @@ final class Roll {
     private static final String TITLE = "synap-confirmed 1\n";
     private static final String CONFIRMED = "confirmed ";
     private static final String REPLACED = "replaced ";
+    private static final String REMOVED = "removed ";
     private static final Pattern LINE = Pattern.compile("^(\\w+ \\S+) (\\d{1,18})$", Pattern.MULTILINE);
     private static final int LINES_MAX = 256;
 
@@ -114,11 +115,21 @@ final class Roll {
 
     /** A spare takes the place of a member now. */
     synchronized void replace(String member) {
-        note(REPLACED + member, indexes.values().stream().reduce(0L, Math::max));
+        note(REPLACED + member, highest());
     }
 
-    /** Whether a spare has started to replace a member, and that member has confirmed nothing later. */
+    /** An administrator removes a member now. An earlier attempt of a spare to replace it does not count any more. */
+    synchronized void remove(String member) {
+        note(REMOVED + member, highest());
+    }
+
+    private long highest() {
+        return indexes.values().stream().reduce(0L, Math::max);
+    }
+
+    /** Whether a spare has started to replace a member, and that member has neither confirmed anything nor was removed later. */
     synchronized boolean isReplaced(String member) {
-        return indexes.getOrDefault(REPLACED + member, Long.MIN_VALUE) >= confirmed(member);
+        long replaced = indexes.getOrDefault(REPLACED + member, Long.MIN_VALUE);
+        return replaced >= confirmed(member) && replaced > indexes.getOrDefault(REMOVED + member, -1L);
     }
 }

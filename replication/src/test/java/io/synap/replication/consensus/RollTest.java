@@ -58,4 +58,19 @@ final class RollTest {
         read.read(new DiskFiles(), folder);
         assertThat(read.confirmed("a")).isEqualTo(5);
     }
+
+    @Test
+    void aMemberThatIsRemovedAfterAFailedReplacementIsNoSpare() {
+        roll.confirms("leader", 9);
+        roll.replace("lost");
+        Roll other = new Roll();
+        other.merge(roll.print());
+        other.remove("lost");
+        roll.merge(other.print());
+        assertThat(roll.isReplaced("lost")).isFalse();
+        // It has joined again, and is lost again.
+        roll.confirms("lost", 20);
+        roll.replace("lost");
+        assertThat(roll.isReplaced("lost")).isTrue();
+    }
 }

@@ -149,7 +149,7 @@ public final class ClusterAdmin {
                 group.handOver(member, member.equals(self) ? client : 0);
                 status = awaitOther(member);
             }
-            group.change(status.without(member), status);
+            group.remove(member, status);
             return true;
         });
     }
