@@ -70,6 +70,9 @@ final class AgreedState extends BaseStateMachine {
 
     private volatile @Nullable Place kept;
     private volatile boolean leads;
+
+    /** Null until Ratis has opened it. */
+    private volatile @Nullable EntryFolder folder;
     /** Confined to the thread that applies. */
     private long unkeptBytes;
 
@@ -102,6 +105,7 @@ final class AgreedState extends BaseStateMachine {
     @Override
     public void initialize(RaftServer server, RaftGroupId group, RaftStorage storage) throws IOException {
         super.initialize(server, group, storage);
+        folder = new EntryFolder(files, storage.getStorageDir().getCurrentDir().toPath(), System::nanoTime);
         Place place = kept;
         if (place != null) {
             setLastAppliedTermIndex(TermIndex.valueOf(place.term(), place.index()));
@@ -112,6 +116,26 @@ final class AgreedState extends BaseStateMachine {
     public @Nullable SnapshotInfo getLatestSnapshot() {
         Place place = kept;
         return place == null ? null : new DirectoryAsSnapshot(TermIndex.valueOf(place.term(), place.index()));
+    }
+
+    /** Called before Ratis syncs entries. Their file can be new, and so can the term. */
+    @Override
+    public CompletableFuture<Void> flush(long index) {
+        syncFolder();
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Makes the last vote and the names of the files durable, or stops this member. */
+    void syncFolder() {
+        EntryFolder open = folder;
+        try {
+            if (open != null) {
+                open.sync();
+            }
+        } catch (IOException failed) {
+            office.failed(failed);
+            throw new UncheckedIOException(failed);
+        }
     }
 
     /** Returns no index, because Ratis would delete all entries up to it. */
@@ -209,7 +233,7 @@ final class AgreedState extends BaseStateMachine {
         office.leads(division().getInfo().getCurrentTerm());
     }
 
-    private RaftServer.Division division() {
+    RaftServer.Division division() {
         try {
             return getServer().join().getDivision(getGroupId());
         } catch (IOException gone) {
@@ -262,6 +286,8 @@ final class AgreedState extends BaseStateMachine {
     public void notifyLeaderChanged(RaftGroupMemberId group, RaftPeerId leader) {
         boolean self = leader != null && leader.equals(getId());
         if (self) {
+            // It has voted for itself, and has sent no entry yet.
+            syncFolder();
             Readiness.expect(division());
         } else if (leads) {
             office.deposed();

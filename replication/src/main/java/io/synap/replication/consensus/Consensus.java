@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -117,8 +118,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         ensureFree(host, self.port());
         Reception reception = new Reception(office);
         AgreedState state = new AgreedState(group, log, data.files(), directory, replayer, reception, standing);
-        RaftServer.Builder builder = builder(group, self, host, directory)
-                .setStateMachine(state)
+        RaftServer.Builder builder = builder(group, self, host, directory, state)
                 .setOption(id == null ? StartupOption.FORMAT : StartupOption.RECOVER);
         long last = -1;
         if (id != null) {
@@ -166,10 +166,15 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         }
     }
 
-    private static RaftServer.Builder builder(Group group, Member self, String host, Path directory) {
+    private static RaftServer.Builder builder(
+            Group group, Member self, String host, Path directory, AgreedState state) {
+        Parameters parameters = group.parameters();
+        GrpcConfigKeys.Server.setServicesCustomizer(
+                parameters, (services, _) -> services.intercept(new Replies(state)));
         return RaftServer.newBuilder()
+                .setStateMachine(state)
                 .setServerId(self.id())
-                .setParameters(group.parameters())
+                .setParameters(parameters)
                 .setProperties(properties(directory, host, self));
     }
 

@@ -3,11 +3,10 @@ package io.synap.replication.consensus;
 import io.synap.replication.damage.DamagedException;
 import java.io.File;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -112,17 +111,27 @@ final class EntryFile {
             entry = entry(end);
         }
         if (isZero(end, bytes.length)) {
+            store(end, bytes.length);
             return entries;
         }
         if (!isTorn(end, entry.end()) || hasFlippedBit(end, entry) || (entries <= applied && isFollowed(entry))) {
             throw new DamagedException(path, end, "an entry of the cluster is damaged");
         }
         LOG.warn("{}: removed an incomplete entry at {}", path, end);
-        try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
-            file.truncate(end);
-            file.force(true);
-        }
+        store(end, end);
         return entries;
+    }
+
+    /**
+     * Ratis takes all entries that it finds for durable. But the member can have ended before it synced them, or after a failed
+     * sync, whose pages Linux treats as written. So they are written again.
+     */
+    private void store(int end, int size) throws IOException {
+        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+            file.write(bytes, 0, Math.min(end, size));
+            file.setLength(size);
+            file.getFD().sync();
+        }
     }
 
     /**

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -158,5 +159,15 @@ final class EntryFileTest {
         assertThat(read()).isEqualTo(ENTRIES);
         assertThat(EntryFile.repair(folder, ENTRIES)).isEqualTo(ENTRIES);
         assertThat(file).doesNotExist();
+    }
+
+    /** After a failed sync the file looks complete, but another sync alone would store nothing. */
+    @Test
+    void entriesThatMayNotBeOnTheDiskAreWrittenAgain() throws IOException {
+        byte[] before = Files.readAllBytes(file);
+        Files.setLastModifiedTime(file, FileTime.fromMillis(0));
+        assertThat(EntryFile.repair(folder, -1)).isEqualTo(ENTRIES - 1);
+        assertThat(Files.getLastModifiedTime(file).toMillis()).isPositive();
+        assertThat(Files.readAllBytes(file)).isEqualTo(before);
     }
 }

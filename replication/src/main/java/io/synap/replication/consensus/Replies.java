@@ -1,0 +1,68 @@
+package io.synap.replication.consensus;
+
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+
+/** Lets the replies of Ratis to other members promise only what is on the disk. Thread-safe; called by the threads of Ratis. */
+final class Replies implements ServerInterceptor {
+
+    private final AgreedState state;
+
+    Replies(AgreedState state) {
+        this.state = state;
+    }
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        return next.startCall(
+                new SimpleForwardingServerCall<>(call) {
+                    @Override
+                    @SuppressWarnings("unchecked") // The reply keeps its class.
+                    public void sendMessage(R reply) {
+                        super.sendMessage((R) durable(reply));
+                    }
+                },
+                headers);
+    }
+
+    private Object durable(Object reply) {
+        if (reply instanceof RequestVoteReplyProto vote && vote.getServerReply().getSuccess()) {
+            state.syncFolder();
+        } else if (reply instanceof AppendEntriesReplyProto appended && appended.getResult() == AppendResult.SUCCESS) {
+            RaftLog log = state.division().getRaftLog();
+            return limited(appended, log.getFlushIndex(), log.getLastCommittedIndex());
+        }
+        return reply;
+    }
+
+    /**
+     * Ratis confirms entries that it receives a second time at once, also if they still wait for the disk. And it can report the
+     * leader's last agreed entry as its own, so that the {@link Roll} would later take the folder for one that was put back.
+     *
+     * @param stored the last entry on the disk
+     * @param agreed the last of these that is known to be agreed on
+     */
+    static AppendEntriesReplyProto limited(AppendEntriesReplyProto reply, long stored, long agreed) {
+        if (reply.getMatchIndex() > stored) {
+            // The leader sends them again.
+            return reply.toBuilder()
+                    .setServerReply(reply.getServerReply().toBuilder().setSuccess(false))
+                    .setResult(AppendResult.INCONSISTENCY)
+                    .setMatchIndex(RaftLog.INVALID_LOG_INDEX)
+                    .setNextIndex(stored + 1)
+                    .setFollowerCommit(agreed)
+                    .build();
+        }
+        return reply.getFollowerCommit() > agreed
+                ? reply.toBuilder().setFollowerCommit(agreed).build()
+                : reply;
+    }
+}
