@@ -10,49 +10,76 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the term of a leader that does not become ready. A leader serves only after it has applied all earlier entries, but its heartbeats
- * prevent elections from the start. So one that is slow or stuck would stop the whole cluster. No state.
+ * Ends the term of a leader that cannot serve. Its heartbeats prevent elections, so it would stop the whole cluster. A leader serves only
+ * after it has applied all earlier entries, and Ratis agrees on no entry before the leader's own disk has it. One check runs at a time.
  */
 final class Readiness {
     private static final Logger LOG = LoggerFactory.getLogger(Readiness.class);
     private static final long READY_SECONDS_MAX = 10;
+    private static final long STALLED_SECONDS_MAX = 5;
     private static final long STEP_DOWN_MILLIS_MAX = 5_000;
     private static final Executor LATER =
-            CompletableFuture.delayedExecutor(READY_SECONDS_MAX, TimeUnit.SECONDS, Thread::startVirtualThread);
+            CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread);
 
-    private Readiness() {}
+    // The seconds are counted checks, so a pause of the process adds only one.
+    private long seconds;
+    private long stalledSeconds;
+    private long lastApplied = -1;
 
     /** Called when a member was elected. */
     static void expect(RaftServer.Division member) {
-        long term = member.getInfo().getCurrentTerm();
         // A server that has stopped meanwhile must not be kept in memory: the next one in this process needs it.
-        WeakReference<RaftServer.Division> running = new WeakReference<>(member);
+        new Readiness().checkLater(new WeakReference<>(member), member.getInfo().getCurrentTerm());
+    }
+
+    private void checkLater(WeakReference<RaftServer.Division> running, long term) {
         LATER.execute(() -> {
-            RaftServer.Division still = running.get();
-            if (still != null && isLate(still, term)) {
-                stepDown(still);
+            RaftServer.Division member = running.get();
+            if (member == null || !leads(member.getInfo(), term)) {
+                return;
             }
+            long applied = member.getInfo().getLastAppliedIndex();
+            RaftLog log = member.getRaftLog();
+            boolean owes = log.getFlushIndex() > applied
+                    ? log.getLastCommittedIndex() > applied
+                    : log.getNextIndex() - 1 > applied;
+            String obstacle = afterSecond(member.getInfo().isLeaderReady(), applied, owes);
+            if (obstacle != null && member.getRaftConf().getCurrentPeers().size() > 1) {
+                LOG.warn("this server {}, so it lets another member lead", obstacle);
+                stepDown(member);
+            }
+            checkLater(running, term);
         });
     }
 
-    private static boolean isLate(RaftServer.Division member, long term) {
-        DivisionInfo now = member.getInfo();
-        return now.isAlive()
-                && now.isLeader()
-                && now.getCurrentTerm() == term
-                && !now.isLeaderReady()
-                && member.getRaftConf().getCurrentPeers().size() > 1;
+    private static boolean leads(DivisionInfo now, long term) {
+        return now.isAlive() && now.isLeader() && now.getCurrentTerm() == term;
+    }
+
+    /**
+     * Why the leader has to step down; null if it need not.
+     *
+     * @param owes whether the next entry waits for this member, which has to store or apply it, and not for the others
+     */
+    @Nullable
+    String afterSecond(boolean ready, long applied, boolean owes) {
+        seconds++;
+        stalledSeconds = owes && applied == lastApplied ? stalledSeconds + 1 : 0;
+        lastApplied = applied;
+        if (!ready) {
+            return seconds < READY_SECONDS_MAX ? null : "was elected " + seconds + " seconds ago and cannot serve yet";
+        }
+        return stalledSeconds < STALLED_SECONDS_MAX ? null : "has waited " + stalledSeconds + " seconds for its disk";
     }
 
     /** Only a leader that is ready can name its successor, so the members elect one. If that is this one, its time begins again. */
     private static void stepDown(RaftServer.Division member) {
-        LOG.warn(
-                "this server was elected {} seconds ago and cannot serve yet, so it lets another member lead",
-                READY_SECONDS_MAX);
         try {
             RaftClientReply reply = member.getRaftServer()
                     .transferLeadership(new TransferLeadershipRequest(
