@@ -167,6 +167,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} refuses writes because its disk is full'
           runbook_url: docs/operations/alerts.md#synapdiskfull
+      - alert: SynapDiskStalled
+        expr: |
+          synap_log_disk_wait_seconds > 30
+        labels:
+          severity: critical
+        annotations:
+          summary: 'the disk of {{ $labels.instance }} hangs'
+          runbook_url: docs/operations/alerts.md#synapdiskstalled
       - alert: SynapFsyncSlow
         expr: |
           histogram_quantile(0.95, sum by (instance, le) (rate(synap_log_fsync_duration_seconds_bucket[10m]))) > 0.5

@@ -386,6 +386,23 @@ tests:
             exp_annotations:
               summary: 'ill refuses writes because its disk is full'
               runbook_url: docs/operations/alerts.md#synapdiskfull
+  - name: SynapDiskStalled
+    interval: 1m
+    input_series:
+      - series: 'synap_log_disk_wait_seconds{instance="ill"}'
+        values: '0+60x60'
+      - series: 'synap_log_disk_wait_seconds{instance="well"}'
+        values: '2x60'
+    alert_rule_test:
+      - alertname: SynapDiskStalled
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels:
+              instance: ill
+              severity: critical
+            exp_annotations:
+              summary: 'the disk of ill hangs'
+              runbook_url: docs/operations/alerts.md#synapdiskstalled
   - name: SynapFsyncSlow
     interval: 1m
     input_series:

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * the state on disk is unknown.
  */
 public final class OperationLog implements Journal, AutoCloseable {
+    /** A disk that takes this long for one write or fsync is reported. */
+    public static final long STALLED_SECONDS = 5;
+
     private static final long DOZE_NANOS = 1_000_000;
     private static final int DOZES_BEFORE_PARKING = 64;
     private static final long IDLE_NANOS = 1_000_000_000;
@@ -206,6 +209,11 @@ public final class OperationLog implements Journal, AutoCloseable {
         } catch (IOException e) {
             fail(e);
         }
+    }
+
+    /** For how long the present write or fsync has been waiting for the disk; 0 if there is none. */
+    public long diskWaitNanos() {
+        return chain.diskWaitNanos();
     }
 
     /** The number of fsyncs since the start. */

@@ -35,6 +35,8 @@ final class SegmentChain implements Closeable {
     private final LogOptions options;
 
     private final Object identity;
+    private final DiskWait writeWait;
+    private final DiskWait syncWait;
 
     // Owned by the writer.
     private final NativeBuffer control = new NativeBuffer(RecordFormat.VECTOR_BYTES);
@@ -73,6 +75,8 @@ final class SegmentChain implements Closeable {
         this.directory = directory;
         this.identity = files.identity(directory);
         this.options = options;
+        this.writeWait = new DiskWait(directory, "a write");
+        this.syncWait = new DiskWait(directory, "an fsync");
         live.addAll(older);
         for (LiveSegment each : older) {
             try (StoredFile file = files.openForReading(SegmentNames.path(directory, each.number()))) {
@@ -131,6 +135,7 @@ final class SegmentChain implements Closeable {
      * file systems that cannot reserve space. The data that was not written stays in memory and waits.
      */
     private boolean tryWrite(long address, long length) throws IOException {
+        writeWait.begin();
         try {
             current.file().write(offset, address, length);
             return true;
@@ -139,7 +144,14 @@ final class SegmentChain implements Closeable {
                 throw e;
             }
             return false;
+        } finally {
+            writeWait.end();
         }
+    }
+
+    /** For how long the present write or sync has been waiting. */
+    long diskWaitNanos() {
+        return Math.max(writeWait.nanos(), syncWait.nanos());
     }
 
     /** Checks the disk space; returns how many bytes may be waiting to be written. */
@@ -244,10 +256,15 @@ final class SegmentChain implements Closeable {
             last = writing;
             position = written;
         }
-        for (StoredFile file : full) {
-            file.sync();
+        syncWait.begin();
+        try {
+            for (StoredFile file : full) {
+                file.sync();
+            }
+            last.sync();
+        } finally {
+            syncWait.end();
         }
-        last.sync();
         ensureInPlace(position.segment());
         synchronized (this) {
             retired.removeAll(full);

@@ -79,6 +79,12 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
         return known != null && known.writes();
     }
 
+    /** Whether it asks how this server is. Such a reply shows no data, and is needed most when the log is stuck. */
+    final boolean isProbe() {
+        String name = commandName();
+        return name.equals("server.health") || name.equals("server.metrics");
+    }
+
     /** Whether the command is known to wait for messages or events. */
     public final boolean waits() {
         CommandSpec known = command;

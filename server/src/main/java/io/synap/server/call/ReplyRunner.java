@@ -255,6 +255,9 @@ public final class ReplyRunner {
         }
         endSlice();
         long position = Math.max(reply.awaited, access.takeAwaited());
+        if (position != 0 && reply.isProbe()) {
+            position = 0;
+        }
         RequestSpan span = reply.span();
         if (span != null && position > node.synced()) {
             span.awaitsSync();

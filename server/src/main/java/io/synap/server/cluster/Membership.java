@@ -139,9 +139,18 @@ public final class Membership implements AutoCloseable {
             while (!closing.await(LEADER_CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
                 ClusterStatus status = leadership.leader() == null ? null : status();
                 leadership.missesLeader(status != null && status.leader().isEmpty());
+                if (status != null) {
+                    status.members().forEach(this::noteAnswer);
+                }
             }
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    private void noteAnswer(ClusterStatus.State member) {
+        if (member.answers() && missed.remove(member.member().name())) {
+            LOG.info("the member {} answers again", member.member().name());
         }
     }
 

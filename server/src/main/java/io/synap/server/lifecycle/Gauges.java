@@ -115,6 +115,11 @@ final class Gauges {
         }
 
         @Override
+        public long diskWaitNanos() {
+            return persistence.log().diskWaitNanos();
+        }
+
+        @Override
         public boolean diskFull() {
             return persistence.log().room() != LogRoom.ENOUGH;
         }

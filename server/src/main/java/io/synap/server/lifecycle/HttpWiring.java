@@ -6,6 +6,7 @@ import io.synap.replication.Persistence;
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.consensus.Group;
 import io.synap.replication.log.LogRoom;
+import io.synap.replication.log.OperationLog;
 import io.synap.server.account.Accounts;
 import io.synap.server.call.CallLimits;
 import io.synap.server.call.stream.LiveRooms;
@@ -29,6 +30,7 @@ import io.synap.server.http.OriginGuard;
 import io.synap.server.http.TrustedProxies;
 import io.synap.server.logging.RequestIds;
 import io.synap.server.node.BufferBudget;
+import io.synap.server.node.Leadership;
 import io.synap.server.node.Role;
 import io.synap.server.pubsub.PubSub;
 import io.synap.server.replica.ReplicationAdmin;
@@ -229,6 +231,15 @@ final class HttpWiring implements Admin {
         Persistence persistence = storage.persistence();
         if (persistence == null) {
             return Readiness.READY;
+        }
+        long waited = TimeUnit.NANOSECONDS.toSeconds(persistence.log().diskWaitNanos());
+        if (waited >= OperationLog.STALLED_SECONDS) {
+            return new Readiness(true, "the log has been waiting for the disk for " + waited + " seconds");
+        }
+        Leadership cluster = storage.node().leadership();
+        if (cluster != null && cluster.missesLeader()) {
+            // Still ready: its requests wait for the next leader.
+            return new Readiness(true, "this member does not hear the leader");
         }
         LogRoom room = persistence.log().room();
         if (room != LogRoom.ENOUGH) {

@@ -100,6 +100,11 @@ public final class Leadership {
         missed = misses;
     }
 
+    /** Whether this node has lost contact with the leader, while no other one is named. */
+    public boolean missesLeader() {
+        return missed;
+    }
+
     /** Sets how to find out whether this node hears a leader. */
     public void heardBy(BooleanSupplier check) {
         hears = check;

@@ -13,6 +13,9 @@ public interface PersistenceGauges {
         return false;
     }
 
+    /** For how long the present write or fsync of the log has been waiting, in nanoseconds; 0 if there is none. */
+    long diskWaitNanos();
+
     /** The time of the last complete snapshot, in milliseconds since 1970; 0 if there is none. */
     long snapshotLastSuccessMillis();
 

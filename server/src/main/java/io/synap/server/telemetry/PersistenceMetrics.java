@@ -33,6 +33,10 @@ final class PersistenceMetrics implements MetricSource {
                 "log_disk_full",
                 "1 while writes are refused because the disk has no space for the operation log, otherwise 0.",
                 points -> points.add(log.diskFull() ? 1 : 0));
+        families.gauge(
+                "log_disk_wait_seconds",
+                "For how long the present write or fsync of the operation log has been waiting for the disk.",
+                points -> points.add(log.diskWaitNanos() / 1e9));
         families.counter("log_fsync_total", "Fsyncs of the operation log.", points -> points.add(fsyncs.count()));
         families.histogram(
                 "log_fsync_duration_seconds", "Duration of fsyncs of the operation log.", points -> points.add(fsyncs));

@@ -2,6 +2,7 @@ package io.synap.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.Eventually;
 import io.synap.server.LateMajority;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -94,6 +95,19 @@ class AgreedAnswersTest {
                 int space = line.indexOf(' ');
                 check(line, client.ask(line.substring(0, space), line.substring(space + 1)));
             }
+        }
+    }
+
+    @Test
+    void healthAndMetricsAreAnsweredWithoutTheMajority() {
+        server.majority().hold();
+        try {
+            Eventually.until(() -> server.majority().log().proof() != 0);
+            assertThat(server.ask("GET /health/live", "")).contains("live");
+            assertThat(server.ask("GET /health/ready", "")).contains("ready");
+            assertThat(server.ask("GET /metrics", "")).startsWith("200");
+        } finally {
+            server.majority().release();
         }
     }
 

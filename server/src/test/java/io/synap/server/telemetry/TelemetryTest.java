@@ -173,6 +173,7 @@ class TelemetryTest {
                 .contains(
                         "synap_log_bytes_written_total 10.0",
                         "synap_log_bytes 20.0",
+                        "synap_log_disk_wait_seconds 7.5",
                         "synap_log_fsync_total 1.0",
                         "synap_log_fsync_duration_seconds_count 1",
                         "synap_log_fsync_duration_seconds_sum 0.0015",
@@ -432,6 +433,11 @@ class TelemetryTest {
         @Override
         public long logBytesWritten() {
             return 10;
+        }
+
+        @Override
+        public long diskWaitNanos() {
+            return 7_500_000_000L;
         }
 
         @Override
