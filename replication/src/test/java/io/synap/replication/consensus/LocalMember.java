@@ -6,6 +6,7 @@ import io.synap.protocol.operation.OperationCodec;
 import io.synap.replication.Operations;
 import io.synap.replication.TestNode;
 import io.synap.replication.files.DiskFiles;
+import io.synap.replication.files.FileStore;
 import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.AgreedLog;
@@ -13,6 +14,9 @@ import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.RecordBuilder;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -36,11 +40,20 @@ final class LocalMember extends SilentOffice implements AutoCloseable {
     /** It applies no operation of another member before this is complete. */
     volatile CompletableFuture<Boolean> mayApply = CompletableFuture.completedFuture(true);
 
+    /** It syncs the folder with its entries and votes only when this is complete. */
+    volatile CompletableFuture<Boolean> maySync = CompletableFuture.completedFuture(true);
+
+    /** That folder, once it was synced. */
+    volatile @Nullable Path entries;
+
+    /** The vote that it had then. */
+    volatile String syncedVote = "";
+
     private final TestNode node;
 
     LocalMember(List<Member> members, String name, Path folder) throws IOException {
         this.name = name;
-        node = new TestNode(folder.resolve(name), new DiskFiles(), TestNode.options(FsyncPolicy.OS), 1);
+        node = new TestNode(folder.resolve(name), watchedFiles(), TestNode.options(FsyncPolicy.OS), 1);
         log = new AgreedLog(node.log(), LOG, SequenceVector.ZERO, 0);
         log.onDeposed(deposed::complete);
         consensus = Consensus.start(
@@ -54,6 +67,21 @@ final class LocalMember extends SilentOffice implements AutoCloseable {
                 this::replay,
                 this,
                 place -> SimulatedMember.standing(place, log));
+    }
+
+    private FileStore watchedFiles() {
+        FileStore files = new DiskFiles();
+        InvocationHandler watch = (_, method, arguments) -> {
+            if (method.getName().equals("syncDirectory")
+                    && arguments[0] instanceof Path path
+                    && path.endsWith("current")) {
+                var _ = maySync.join();
+                entries = path;
+                syncedVote = Files.readString(path.resolve("raft-meta"));
+            }
+            return method.invoke(files, arguments);
+        };
+        return (FileStore) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {FileStore.class}, watch);
     }
 
     private void replay(RecordBuilder record) {
@@ -96,6 +124,7 @@ final class LocalMember extends SilentOffice implements AutoCloseable {
     @Override
     public void close() throws IOException {
         mayApply.complete(true);
+        maySync.complete(true);
         consensus.close();
         log.close();
         node.close();

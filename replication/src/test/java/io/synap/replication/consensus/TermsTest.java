@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -158,5 +160,41 @@ final class TermsTest {
         LocalMember third = next(stuck);
         awaitTrue(120, () -> first.term > term || third.term > term);
         assertThat(stuck.operations()).isZero();
+    }
+
+    @Test
+    void aLeaderWhoseDiskStallsLetsAnotherOneLead() throws Exception {
+        LocalMember first = awaitLeader(0);
+        long term = first.term;
+        first.log.lead(term, first.consensus);
+        writeAgreed(first);
+
+        first.maySync = new CompletableFuture<>();
+        Files.setLastModifiedTime(Objects.requireNonNull(first.entries), FileTime.fromMillis(1));
+        long position = first.write();
+
+        awaitTrue(60, () -> members.stream().anyMatch(each -> each.term > term));
+        assertThat(first.log.synced()).isLessThan(position);
+    }
+
+    @Test
+    void noVoteCountsBeforeItsFolderIsSynced() throws Exception {
+        LocalMember first = awaitLeader(0);
+        long term = first.term;
+        first.log.lead(term, first.consensus);
+        writeAgreed(first);
+        LocalMember candidate = next(first);
+        List<LocalMember> voters = List.of(first, next(candidate));
+        CompletableFuture<Boolean> disks = new CompletableFuture<>();
+        voters.forEach(each -> each.maySync = disks);
+
+        var _ = CompletableFuture.runAsync(() -> isHandedOver(first));
+
+        // A member syncs its own vote when it has won, so the candidate does not get that far.
+        awaitTrue(() -> disks.getNumberOfDependents() >= voters.size());
+        assertThat(candidate.syncedVote).contains("term=" + term + "\n");
+        disks.complete(true);
+        LocalMember second = awaitLeader(term);
+        assertThat(second.syncedVote).contains("term=" + second.term + "\n");
     }
 }
