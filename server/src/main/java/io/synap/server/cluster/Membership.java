@@ -12,6 +12,7 @@ import io.synap.replication.copy.Following;
 import io.synap.replication.copy.IncomingCopy;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.AgreedLog;
+import io.synap.replication.log.LogRoom;
 import io.synap.replication.shipping.ClientPorts;
 import io.synap.replication.shipping.Source;
 import io.synap.server.config.ClusterConfig;
@@ -69,6 +70,7 @@ public final class Membership implements AutoCloseable {
 
     private static final long STOP_MILLIS_MAX = 5_000;
     private static final long SUCCESSOR_MILLIS_MAX = 2_000;
+    private static final long YIELD_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final Parts parts;
     private final Node node;
@@ -84,6 +86,9 @@ public final class Membership implements AutoCloseable {
     private final LongAdder leaderChanges = new LongAdder();
     /** Whether this server has operations that may not be agreed on. Confined to the thread of the changes. */
     private boolean leads;
+
+    /** When this server last tried to hand over because of its disk. Confined to the thread that checks the leader. */
+    private long yieldedNanos = System.nanoTime() - YIELD_PAUSE_NANOS;
 
     private volatile @Nullable Consensus consensus;
     private final CountDownLatch closing = new CountDownLatch(1);
@@ -141,11 +146,28 @@ public final class Membership implements AutoCloseable {
                 leadership.missesLeader(status != null && status.leader().isEmpty());
                 if (status != null) {
                     status.members().forEach(this::noteAnswer);
+                    yieldIfFull(status);
                 }
             }
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** A leader without space refuses all writes, which the others could take. They can be full too, so it tries that rarely. */
+    private void yieldIfFull(ClusterStatus status) {
+        if (node.role() != Role.PRIMARY
+                || log.room() == LogRoom.ENOUGH
+                || status.successors().isEmpty()
+                || System.nanoTime() - yieldedNanos < YIELD_PAUSE_NANOS) {
+            return;
+        }
+        yieldedNanos = System.nanoTime();
+        LOG.warn("the disk of this server is full, so it lets another member lead");
+        var _ = handOverAside(0).exceptionally(failed -> {
+            LOG.warn("this server still leads: {}", failed.getMessage());
+            return null;
+        });
     }
 
     private void noteAnswer(ClusterStatus.State member) {

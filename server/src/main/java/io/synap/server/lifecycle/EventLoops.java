@@ -24,6 +24,9 @@ final class EventLoops {
     /** What an event loop opens for itself: a selector, and what wakes it. */
     private static final int FILES_EACH = 3;
 
+    /** What a member of a cluster opens later: its entries, and connections to the other members. */
+    private static final int MEMBER_FILES = 64;
+
     private EventLoops() {}
 
     /**
@@ -87,7 +90,8 @@ final class EventLoops {
     private static int room(SynapConfig config, long files) throws IOException {
         long segments =
                 Math.min(SEGMENTS_MAX, WRITTEN_BYTES / config.persistence().segmentBytes());
-        int room = ConnectionLimit.measure(config.feed().catchUpsMax() + segments + files);
+        int member = config.cluster().enabled() ? MEMBER_FILES : 0;
+        int room = ConnectionLimit.measure(config.feed().catchUpsMax() + segments + member + files);
         if (room < 1 && clients(config) > 0) {
             throw new IOException(
                     "the limit of open files allows no clients; raise it, for example with ulimit -n 1024");

@@ -121,7 +121,7 @@ final class HttpWiring implements Admin {
                 pubSub,
                 PubSubWiring.channels(config.pubsub()),
                 this,
-                new HttpClients(storage.node().clients()),
+                new HttpClients(storage.node()),
                 accounts);
     }
 

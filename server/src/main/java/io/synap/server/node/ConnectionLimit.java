@@ -25,7 +25,8 @@ public final class ConnectionLimit {
     public static final int TOLD_MAX = 16;
 
     private static final AtomicInteger OPEN = new AtomicInteger();
-    private static volatile int max = Integer.MAX_VALUE;
+    private static volatile int byFiles = Integer.MAX_VALUE;
+    private static volatile int byHeap = Integer.MAX_VALUE;
 
     private ConnectionLimit() {}
 
@@ -38,11 +39,10 @@ public final class ConnectionLimit {
     public static int measure(long logFiles) {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             long others = system.getOpenFileDescriptorCount() - OPEN.get();
-            max = Math.min(
-                    roomByFiles(system.getMaxFileDescriptorCount(), others + logFiles),
-                    roomByHeap(Runtime.getRuntime().maxMemory()));
+            byFiles = roomByFiles(system.getMaxFileDescriptorCount(), others + logFiles);
+            byHeap = roomByHeap(Runtime.getRuntime().maxMemory());
         }
-        return max;
+        return max();
     }
 
     static int roomByHeap(long heapBytes) {
@@ -58,8 +58,16 @@ public final class ConnectionLimit {
     }
 
     /** Counts a new connection. Returns by how many the limit is exceeded, 0 if it is not. */
-    public static int opened() {
-        return Math.max(0, OPEN.incrementAndGet() - max);
+    public static int opened(Node node) {
+        return Math.max(0, OPEN.incrementAndGet() - Math.min(byFiles / filesEach(node), byHeap));
+    }
+
+    /** A member of a cluster can open a connection for each client: to its leader, and to that of each other group. */
+    private static int filesEach(Node node) {
+        if (node.leadership() == null) {
+            return 1;
+        }
+        return (node.role() == Role.PRIMARY ? 1 : 2) + node.groups().others().size();
     }
 
     /** Counts the end of a connection. */
@@ -69,6 +77,6 @@ public final class ConnectionLimit {
 
     /** The maximum number of connections. */
     public static int max() {
-        return max;
+        return Math.min(byFiles, byHeap);
     }
 }

@@ -2,6 +2,7 @@ package io.synap.server.resp;
 
 import io.synap.server.node.ClientRegistry;
 import io.synap.server.node.ConnectionLimit;
+import io.synap.server.node.Node;
 import java.util.Collection;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -11,18 +12,20 @@ import org.jspecify.annotations.Nullable;
 /** The connections of all event loops, by ID. Thread-safe. */
 final class Clients {
     private final ConcurrentHashMap<Long, RespConnection> all = new ConcurrentHashMap<>();
+    private final Node node;
     private final ClientRegistry registry;
     private final AtomicInteger open = new AtomicInteger();
     private final AtomicLong accepted = new AtomicLong();
     private final AtomicLong refused = new AtomicLong();
 
-    Clients(ClientRegistry registry) {
-        this.registry = registry;
+    Clients(Node node) {
+        this.node = node;
+        this.registry = node.clients();
     }
 
     /** Counts a new connection; returns false if the limit or the capacity of the process is reached. */
     boolean admit(int connectionsMax) {
-        boolean full = ConnectionLimit.opened() > 0;
+        boolean full = ConnectionLimit.opened(node) > 0;
         if (open.incrementAndGet() > connectionsMax || full) {
             open.decrementAndGet();
             ConnectionLimit.closed();

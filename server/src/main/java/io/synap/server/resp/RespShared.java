@@ -36,7 +36,7 @@ final class RespShared {
         this.control = control;
         this.pubSub = pubSub;
         this.admin = admin;
-        this.clients = new Clients(node.clients());
+        this.clients = new Clients(node);
         this.statistics = new Statistics(loops, clients);
         this.startedMillis = node.time().steadyMillis();
         this.startedWallMillis = node.clock().millis();

@@ -254,7 +254,7 @@ final class RunningServer implements AutoCloseable {
                 pubSub,
                 CHANNELS,
                 admin,
-                new HttpClients(node.clients()),
+                new HttpClients(node),
                 TestAccounts.of(node));
     }
 

@@ -2,11 +2,15 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.synap.server.Eventually;
 import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -24,6 +28,7 @@ class ClusterLeaderTest {
     private static final long ELECTION_MILLIS_MIN = 1_000;
 
     private static final int WRITES_MAX = 1_000;
+    private static final int FILES_MAX = 500;
 
     private static ClusterProcesses members;
 
@@ -115,6 +120,59 @@ class ClusterLeaderTest {
         for (int i = 0; i < confirmed; i++) {
             assertThat(members.call(next, "GET", "key" + i)).isEqualTo(value);
             assertThat(members.callItself(full, "GET", "key" + i)).isEqualTo(value);
+        }
+    }
+
+    @Test
+    void aMemberHasFilesForTheConnectionsThatItPassesOn() throws Exception {
+        int follower = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
+        members.get(follower).kill();
+        members.start(follower, ServerProcess.withFiles(FILES_MAX));
+        members.awaitOnAll("a", "1");
+        List<RespClient> clients = new ArrayList<>();
+        try {
+            Object answer = "1";
+            while ("1".equals(answer)) {
+                clients.add(members.connect(follower, 5_000));
+                answer = clients.getLast().call("GET", "a");
+            }
+            assertThat(answer).isEqualTo(new RespClient.ErrorReply("ERR max number of clients reached"));
+        } finally {
+            for (RespClient each : clients) {
+                each.close();
+            }
+            members.get(follower).kill();
+        }
+    }
+
+    /** The entries of the cluster still have room in their file, so the leader does not fail. */
+    @Test
+    void aLeaderWithoutSpaceForItsOwnLogLetsAnotherOneLead() throws Exception {
+        assumeThat(new ProcessBuilder("sh", "-c", "unshare -rm true").start().waitFor())
+                .isZero();
+        int full = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
+        members.get(full).kill();
+        String mount = "mount -t tmpfs -o size=64m none \"$0\" && exec \"$@\"";
+        members.start(
+                full,
+                List.of("unshare", "-rm", "sh", "-c", mount, members.data(full).toString()),
+                "persistence.segment_bytes=1mb");
+        ServerProcess server = members.get(full);
+        try {
+            members.awaitVoters();
+            for (int leader = members.awaitLeader(); leader != full; leader = members.awaitLeader()) {
+                var _ = members.http(full, "POST", "/cluster/drain", "{\"node\":\"n" + leader + "\"}");
+            }
+            Path filler = Path.of("/proc/" + server.pid() + "/root" + members.data(full), "filler");
+            assertThatThrownBy(() -> Files.write(filler, new byte[64 << 20])).isInstanceOf(IOException.class);
+            String value = "x".repeat(20_000);
+            Eventually.until(() -> !"OK".equals(members.call(full, "SET", "a", value)));
+
+            assertThat(members.write("a", "2")).isNotEqualTo(full);
+            assertThat(server.log()).contains("is full, so it lets another member lead");
+        } finally {
+            server.kill();
+            members.wipe(full);
         }
     }
 }

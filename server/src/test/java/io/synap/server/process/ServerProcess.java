@@ -47,7 +47,7 @@ public final class ServerProcess implements AutoCloseable {
         return start(List.of("env", "OTEL_EXPORTER_OTLP_ENDPOINT=" + collector), data, settings);
     }
 
-    private static List<String> withFiles(int filesMax) {
+    static List<String> withFiles(int filesMax) {
         return List.of("bash", "-c", "ulimit -n " + filesMax + "; exec \"$@\"", "bash");
     }
 

@@ -2,6 +2,7 @@ package io.synap.server.call.system;
 
 import io.synap.server.node.ClientRegistry;
 import io.synap.server.node.ConnectionLimit;
+import io.synap.server.node.Node;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -14,10 +15,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class HttpClients {
     private final Set<ListedConnection> all = Collections.newSetFromMap(new ConcurrentHashMap<>());
     private final AtomicInteger open = new AtomicInteger();
+    private final Node node;
     private final ClientRegistry registry;
 
-    public HttpClients(ClientRegistry registry) {
-        this.registry = registry;
+    public HttpClients(Node node) {
+        this.node = node;
+        this.registry = node.clients();
     }
 
     public long nextId() {
@@ -26,7 +29,7 @@ public final class HttpClients {
 
     /** Counts one more in; returns how many there are too many with it, 0 if there was room. */
     public int opened(int connectionsMax) {
-        int beyond = ConnectionLimit.opened();
+        int beyond = ConnectionLimit.opened(node);
         return Math.max(beyond, open.incrementAndGet() - connectionsMax);
     }
 
