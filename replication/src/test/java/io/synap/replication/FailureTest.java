@@ -103,6 +103,22 @@ final class FailureTest {
         }
     }
 
+    /** Segments become smaller while a disk fills, and so does the first one of a start on a full disk. */
+    @Test
+    void aSmallSegmentHasRoomForRemovals() throws IOException {
+        PersistenceOptions usual = TestNode.options(FsyncPolicy.ALWAYS);
+        PersistenceOptions options =
+                new PersistenceOptions(usual.log().withSegmentBytes(8 << 10), usual.snapshots(), usual.loadThreads());
+        files.fillUpFor(path -> path.toString().contains("0000000000000002"));
+        try (TestNode node = new TestNode(TestNode.DIRECTORY, files, options, 1)) {
+            Conditions.awaitTrue(() -> node.log().room() != LogRoom.ENOUGH);
+            for (int i = 0; i < 10; i++) {
+                assertThat(node.log().room()).isEqualTo(LogRoom.REMOVALS_ONLY);
+                assertThat(node.awaitSynced(node.set(0, "a", new byte[0]))).isTrue();
+            }
+        }
+    }
+
     @Test
     void recordsWithoutDiskSpaceWait() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.EVERYSEC, 1)) {

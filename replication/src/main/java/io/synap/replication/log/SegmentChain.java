@@ -29,6 +29,9 @@ final class SegmentChain implements Closeable {
 
     private static final long RETRY_NANOS = 100_000_000;
 
+    /** Removals can use a segment until one of these is left. */
+    private static final int PARTS_OF_SEGMENT = 8;
+
     // Immutable.
     private final FileStore files;
     private final Path directory;
@@ -159,9 +162,11 @@ final class SegmentChain implements Closeable {
         boolean lacking = next.lacksRoom();
         long left = current.bytes() - offset;
         LogRoom now = LogRoom.ENOUGH;
-        if (lacking && left <= 2 * options.reserveBytes()) {
+        // Writes in progress can need the margin. Removals are small, so a small segment gives them most of it.
+        long margin = 2 * options.reserveBytes();
+        if (lacking && left <= Math.min(margin, current.bytes() / PARTS_OF_SEGMENT)) {
             now = LogRoom.NONE;
-        } else if (lacking && left <= current.bytes() / 2) {
+        } else if (lacking && left <= Math.max(margin, current.bytes() / 2)) {
             now = LogRoom.REMOVALS_ONLY;
         }
         if (now != room) {

@@ -17,6 +17,7 @@ import io.synap.replication.files.FileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
+import io.synap.server.Eventually;
 import io.synap.server.feed.HeldSyncs;
 import java.io.Closeable;
 import java.io.IOException;
@@ -62,6 +63,10 @@ final class LogSpaceTest {
             batch.add(new KvOperation.Append(Bytes.utf8("large"), Bytes.of(new byte[EXTERNAL_BYTES])));
             batch.add(new KvOperation.Append(Bytes.utf8("small"), Bytes.of(new byte[100])));
             files.hold();
+            // The writer takes one record, and then waits for its fsync.
+            access.write(batch.operation(0), Access.noSink());
+            access.endBatch();
+            Eventually.until(() -> persistence.log().written() > 0);
             while (access.hasLogSpace(EXTERNAL_BYTES)) {
                 access.write(batch.operation(0), Access.noSink());
             }

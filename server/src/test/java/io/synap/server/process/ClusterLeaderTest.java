@@ -152,7 +152,7 @@ class ClusterLeaderTest {
                 .isZero();
         int full = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
         members.get(full).kill();
-        String mount = "mount -t tmpfs -o size=64m none \"$0\" && exec \"$@\"";
+        String mount = "mount -t tmpfs -o size=96m none \"$0\" && exec \"$@\"";
         members.start(
                 full,
                 List.of("unshare", "-rm", "sh", "-c", mount, members.data(full).toString()),
@@ -164,7 +164,7 @@ class ClusterLeaderTest {
                 var _ = members.http(full, "POST", "/cluster/drain", "{\"node\":\"n" + leader + "\"}");
             }
             Path filler = Path.of("/proc/" + server.pid() + "/root" + members.data(full), "filler");
-            assertThatThrownBy(() -> Files.write(filler, new byte[64 << 20])).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> Files.write(filler, new byte[96 << 20])).isInstanceOf(IOException.class);
             String value = "x".repeat(20_000);
             Eventually.until(() -> !"OK".equals(members.call(full, "SET", "a", value)));
 
