@@ -62,9 +62,10 @@ final class LogSpaceTest {
             OperationBatch batch = new OperationBatch();
             batch.add(new KvOperation.Append(Bytes.utf8("large"), Bytes.of(new byte[EXTERNAL_BYTES])));
             batch.add(new KvOperation.Append(Bytes.utf8("small"), Bytes.of(new byte[100])));
+            batch.add(new KvOperation.Append(Bytes.utf8("first"), Bytes.of(new byte[1])));
             files.hold();
             // The writer takes one record, and then waits for its fsync.
-            access.write(batch.operation(0), Access.noSink());
+            access.write(batch.operation(2), Access.noSink());
             access.endBatch();
             Eventually.until(() -> persistence.log().written() > 0);
             while (access.hasLogSpace(EXTERNAL_BYTES)) {
