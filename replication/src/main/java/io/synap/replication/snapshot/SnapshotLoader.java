@@ -54,7 +54,8 @@ public final class SnapshotLoader {
             switch (e.getCause()) {
                 case IOException cause -> throw cause;
                 case Error cause -> throw cause;
-                case null, default -> throw new IOException("the snapshot could not be loaded", e.getCause());
+                case null, default ->
+                    throw new IOException("the snapshot could not be loaded: " + e.getCause(), e.getCause());
             }
         }
     }

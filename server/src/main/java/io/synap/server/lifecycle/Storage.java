@@ -375,10 +375,7 @@ final class Storage implements Stored, AutoCloseable {
     @Override
     public void close() throws IOException {
         try (engine) {
-            node.records().close();
-            if (persistence != null) {
-                persistence.close();
-            }
+            closeFiles();
         } finally {
             // Libraries can refer to this server for some seconds, while the next one in this process needs the memory.
             if (persistence != null) {
@@ -387,6 +384,14 @@ final class Storage implements Stored, AutoCloseable {
             if (agreed != null) {
                 agreed.freeMemory();
             }
+        }
+    }
+
+    /** As {@link #close}, but keeps the memory. A thread that still read it after it was freed would end the process. */
+    void closeFiles() throws IOException {
+        node.records().close();
+        if (persistence != null) {
+            persistence.close();
         }
     }
 }

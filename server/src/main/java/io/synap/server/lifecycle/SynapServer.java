@@ -440,8 +440,8 @@ public final class SynapServer {
         clean &= leaveCluster();
         changes.close();
         closeEmbedded();
-        clean &= Edges.stop("http", http == null ? null : http.stop());
-        clean &= Edges.stop("resp", resp == null ? null : resp.stop());
+        boolean stopped = Edges.stop("http", http == null ? null : http.stop());
+        stopped &= Edges.stop("resp", resp == null ? null : resp.stop());
         tls.close();
         rooms.completions().close();
         if (accounts != null) {
@@ -452,9 +452,14 @@ public final class SynapServer {
         }
         expiry.close();
         // After everything that writes, so that replicas have all that was acknowledged.
-        clean &= Edges.stop("replication", replication == null ? null : replication.stop());
+        stopped &= Edges.stop("replication", replication == null ? null : replication.stop());
+        clean &= stopped;
         try {
-            storage.close();
+            if (stopped) {
+                storage.close();
+            } else {
+                storage.closeFiles();
+            }
         } catch (IOException failed) {
             LOG.error("the log could not be closed: {}", failed.getMessage(), failed);
             clean = false;
