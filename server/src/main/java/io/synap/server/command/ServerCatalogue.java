@@ -61,14 +61,15 @@ final class ServerCatalogue {
                 admin("REPLICAOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE),
                 admin("SLAVEOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE),
                 server(
-                        Permission.READ,
-                        "REPLCONF",
-                        -2,
-                        "Tells another server where its replicas connect.",
-                        NOSCRIPT,
-                        LOADING,
-                        STALE,
-                        NO_AUTH),
+                                Permission.READ,
+                                "REPLCONF",
+                                -2,
+                                "Tells another server where its replicas connect.",
+                                NOSCRIPT,
+                                LOADING,
+                                STALE,
+                                NO_AUTH)
+                        .withSecrets(),
                 admin("FAILOVER", -1, "Refused: use REPLICAOF NO ONE on the replica.", NOSCRIPT, STALE),
                 server(Permission.READ, "CLUSTER", -2, "Reports on the cluster."),
                 admin("DEBUG", -2, "Refused, except for harmless subcommands.", NOSCRIPT, LOADING, STALE));

@@ -64,6 +64,7 @@ class SlowLogTest {
             configure(client, "slowlog-log-slower-than", 0);
             client.call("AUTH", "default", "hunter2");
             client.call("HELLO", "2", "AUTH", "default", "hunter2");
+            client.call("REPLCONF", ReplicationCommands.PASSED_ON, "hunter2", "127.0.0.1:1", "2", "", "", "");
             assertThat(client.call("SLOWLOG", "GET", "-1")).doesNotContain("hunter2");
         }
     }
