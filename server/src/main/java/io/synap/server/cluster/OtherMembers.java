@@ -11,7 +11,9 @@ import io.synap.server.node.FeatureLevel;
 import io.synap.server.node.Leadership;
 import io.synap.server.node.Node;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -22,12 +24,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * What a member learns from the others while it runs. Thread-safe. It takes over the time of the leader, so that it can go on with it,
- * and warns if its limits differ. The leader raises the feature level when all understand a higher one.
+ * warns if its limits differ, and finds out which members run. The leader raises the feature level when all understand a higher one.
  */
 final class OtherMembers implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OtherMembers.class);
     /** Clocks of machines differ by less than a millisecond after this time. */
     private static final long INTERVAL_SECONDS = 10;
+
+    /** The interval while a member does not answer. */
+    private static final long MISSING_SECONDS = 2;
 
     private static final long STARTING_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
     private static final long AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -50,6 +55,35 @@ final class OtherMembers implements AutoCloseable {
 
     void start() {
         Thread.ofVirtual().name("synap-other-members").start(this::run);
+        Thread.ofVirtual().name("synap-running-members").start(this::watchRunning);
+    }
+
+    /** Cluster clients of Redis forget the servers that no member lists, and need one of them when the leader fails. */
+    private void watchRunning() {
+        try {
+            for (long seconds = 0; !closing.await(MISSING_SECONDS, TimeUnit.SECONDS); seconds += MISSING_SECONDS) {
+                List<Member> others = group.others(leadership.self());
+                if (seconds % INTERVAL_SECONDS == 0 || leadership.servers().size() <= others.size()) {
+                    leadership.running(running(others));
+                }
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private Map<String, Leadership.Server> running(List<Member> others) {
+        Map<String, Leadership.Server> running = new HashMap<>();
+        for (Member each : others) {
+            try {
+                Standing answer = group.ask(each.name());
+                running.put(
+                        each.name(), new Leadership.Server(each.name(), each.host(), answer.clients(), answer.pass()));
+            } catch (IOException | IllegalArgumentException awayOrRemoved) {
+                LOG.debug("{} does not answer", each.name(), awayOrRemoved);
+            }
+        }
+        return running;
     }
 
     private void run() {

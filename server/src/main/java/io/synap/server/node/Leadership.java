@@ -4,10 +4,10 @@ import io.synap.replication.shipping.ClientPorts;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
-import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
@@ -51,6 +51,9 @@ public final class Leadership {
     private final String pass;
     private final Map<String, Server> servers = new ConcurrentHashMap<>();
     private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
+    /** The other members that have answered when they were last asked. */
+    private final Map<String, Server> running = new ConcurrentHashMap<>();
+
     private volatile String leading = "";
     private volatile boolean missed;
     private volatile BooleanSupplier hears = () -> false;
@@ -121,6 +124,10 @@ public final class Leadership {
             // It can have other ports by now, and another pass.
             servers.remove(name);
         }
+        if (!leading.equals(name)) {
+            // It has probably failed.
+            running.remove(leading);
+        }
         missed = false;
         leading = name == null ? "" : name;
         if (name != null) {
@@ -138,11 +145,20 @@ public final class Leadership {
         servers.put(member.name(), member);
     }
 
-    /** This node and the leader, by name. Whether former leaders still run is not known. */
+    /** Sets which of the other members answer. */
+    public void running(Map<String, Server> byName) {
+        running.putAll(byName);
+        running.keySet().retainAll(byName.keySet());
+    }
+
+    /** This node, the leader and the other members that answer, by name. */
     public List<Server> servers() {
-        return servers.values().stream()
-                .filter(each -> each.name().equals(self) || isLeader(each.name()))
-                .sorted(Comparator.comparing(Server::name))
-                .toList();
+        Map<String, Server> all = new TreeMap<>(running);
+        servers.forEach((name, each) -> {
+            if (name.equals(self) || isLeader(name)) {
+                all.put(name, each);
+            }
+        });
+        return List.copyOf(all.values());
     }
 }

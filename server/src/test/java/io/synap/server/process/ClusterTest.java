@@ -278,7 +278,11 @@ class ClusterTest {
         int other = (leader + 1) % ClusterProcesses.COUNT;
         Eventually.until(
                 () -> String.valueOf(members.call(other, "CLUSTER", "NODES")).contains(address));
+        // A client that asks only the leader has to know others when that fails.
+        Eventually.until(() ->
+                String.valueOf(members.call(leader, "CLUSTER", "NODES")).lines().count() == ClusterProcesses.COUNT);
         try (RespClient client = new RespClient(members.get(other).respPort())) {
+            assertThat((String) client.call("INFO", "cluster")).contains("cluster_enabled:1\r\n");
             assertThat(client.call("READONLY")).isEqualTo("OK");
             assertThat(client.call("CLUSTER", "KEYSLOT", "a")).isEqualTo(15_495L);
             assertThat(client.call("SET", "a", "2")).isEqualTo(new RespClient.ErrorReply("MOVED 15495 " + address));
