@@ -61,7 +61,9 @@ public final class AnyCommand {
                     "following; Ctrl-C ends it",
                     (_, event) -> event.type() + "  " + JsonText.of(new Value.Structure(event.members())));
         }
-        return result().okIf(answer -> !answer.isNull()).print(run, run.call(name, request));
+        // Always over the WebSocket, because a route of HTTP cannot carry every kind of argument.
+        Value reply = Invocation.await(run.client().command(name, request.make()));
+        return result().okIf(answer -> !answer.isNull()).print(run, reply);
     }
 
     private static RequestBuilder request(Invocation run) {

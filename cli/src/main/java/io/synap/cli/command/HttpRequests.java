@@ -35,7 +35,7 @@ public final class HttpRequests {
             case "config.show" -> "GET /config";
             case "config.reload" -> "POST /config/reload";
             case "client.list" -> "GET /clients";
-            case "client.kill" -> "DELETE /clients/" + encoded(fields.get("id"));
+            case "client.kill" -> "DELETE /clients/" + fields.get("id").integer();
             case "replication.info" -> "GET /replication";
             case "replication.follow", "replication.promote", "cluster.drain", "cluster.remove" ->
                 "POST /" + command.replace('.', '/');
@@ -50,11 +50,7 @@ public final class HttpRequests {
     }
 
     private static String query(String name, Value value) {
-        return value.isNull() ? "" : "?" + name + "=" + encoded(value);
-    }
-
-    private static String encoded(Value value) {
-        return URLEncoder.encode(value.textIfAny().orElseGet(() -> JsonText.of(value)), StandardCharsets.UTF_8);
+        return value.isNull() ? "" : "?" + name + "=" + URLEncoder.encode(value.text(), StandardCharsets.UTF_8);
     }
 
     /**

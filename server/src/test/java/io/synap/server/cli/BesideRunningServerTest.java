@@ -8,6 +8,7 @@ import io.synap.client.SynapClient;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
+import io.synap.server.process.RespClient;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -126,6 +127,25 @@ final class BesideRunningServerTest {
             assertThat(new TypedCommands(port).printed("config get maxclients", ""))
                     .contains("77");
         }
+    }
+
+    @Test
+    void aClientIsDisconnectedByItsId() throws IOException {
+        TypedCommands synap = new TypedCommands(Integer.parseInt(ports.get(0)));
+        try (RespClient redis = new RespClient(Integer.parseInt(ports.get(1)))) {
+            assertThat(synap.printed("clients --kill " + redis.call("CLIENT", "ID"), ""))
+                    .isEqualTo("disconnected\n");
+        }
+        assertThat(synap.printed("clients --kill 99999", "")).startsWith("error: CLIENT_NOT_FOUND");
+    }
+
+    @Test
+    void anyCommandAboutTheServerKeepsItsArguments() {
+        TypedCommands synap = new TypedCommands(Integer.parseInt(ports.get(0)));
+
+        assertThat(synap.printed("command info section=keyspace", "")).isEqualTo(synap.printed("info keyspace", ""));
+        assertThat(synap.printed("command client.kill --json -", "{\"id\":99999}"))
+                .startsWith("error: CLIENT_NOT_FOUND");
     }
 
     @Test
