@@ -72,7 +72,7 @@ public final class Deliveries {
         Set<Holder> holders = new HashSet<>();
         synchronized (queue) {
             for (int i = 0; i < outcome.count(); i++) {
-                Entry entry = outcome.itemError(i) == null ? queue.entries.get(outcome.itemNumber(i)) : null;
+                Entry entry = outcome.itemError(i) == null ? queue.entries.get(key(outcome.itemNumber(i))) : null;
                 if (entry != null) {
                     holders.add(entry.holder);
                 }
@@ -94,6 +94,14 @@ public final class Deliveries {
         }
     }
 
+    /**
+     * The key of a message in the maps. They place a key by its lower bits, and a removal checks all neighbours up to a free
+     * place, so with consecutive ids it would check all held messages.
+     */
+    private static long key(long id) {
+        return id * 0x9E3779B97F4A7C15L;
+    }
+
     private @Nullable OfQueue find(long name, int length) {
         return queues.isEmpty() ? null : queues.get(Bytes.of(Memory.toArray(name, length)));
     }
@@ -110,7 +118,7 @@ public final class Deliveries {
         }
 
         void remove(long id) {
-            Entry entry = entries.remove(id);
+            Entry entry = entries.remove(key(id));
             if (entry != null) {
                 entry.holder.lost(id);
             }
@@ -140,15 +148,15 @@ public final class Deliveries {
             synchronized (queue) {
                 // If the message was held before, its lease has expired and it was delivered again.
                 queue.remove(id);
-                queue.entries.put(id, new Entry(this, delivery));
-                own.put(id, delivery);
+                queue.entries.put(key(id), new Entry(this, delivery));
+                own.put(key(id), delivery);
             }
         }
 
         /** Removes a delivery whose lease has expired. */
         public void ended(Delivery delivery) {
             synchronized (queue) {
-                if (delivery.equals(own.get(delivery.id))) {
+                if (delivery.equals(own.get(key(delivery.id)))) {
                     queue.remove(delivery.id);
                 }
             }
@@ -185,7 +193,7 @@ public final class Deliveries {
             List<Delivery> left = all();
             synchronized (queue) {
                 waiting = false;
-                left.forEach(delivery -> queue.entries.remove(delivery.id));
+                left.forEach(delivery -> queue.entries.remove(key(delivery.id)));
                 own.clear();
             }
             queues.computeIfPresent(queue.name, (name, all) -> --all.holders == 0 ? null : all);
@@ -193,7 +201,7 @@ public final class Deliveries {
         }
 
         private void lost(long id) {
-            own.remove(id);
+            own.remove(key(id));
             if (waiting) {
                 waiting = false;
                 loop.execute(freed);

@@ -1,0 +1,23 @@
+package io.synap.server.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+final class DeliveriesTest {
+    /** If each removal checked the other messages, this would take many minutes. */
+    @Test
+    @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aMessageIsRemovedWithoutCheckingTheOthers() {
+        int messages = 300_000;
+        Deliveries.Holder holder = new Deliveries().open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
+        for (int id = 1; id <= messages; id++) {
+            holder.took(id, 1);
+        }
+        for (int id = 1; id < messages; id++) {
+            holder.ended(new Deliveries.Delivery(id, 1));
+        }
+        assertThat(holder.close()).containsExactly(new Deliveries.Delivery(messages, 1));
+    }
+}
