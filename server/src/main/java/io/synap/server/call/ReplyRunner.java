@@ -9,6 +9,7 @@ import io.synap.server.logging.LogContext;
 import io.synap.server.node.Access;
 import io.synap.server.node.Node;
 import io.synap.server.node.ReplicaGate;
+import io.synap.server.node.RequestMemory;
 import io.synap.server.node.SessionRequest;
 import io.synap.server.node.ShardAwayException;
 import io.synap.server.node.SyncGate;
@@ -29,6 +30,9 @@ import org.slf4j.LoggerFactory;
 public final class ReplyRunner {
     private static final Logger LOG = LoggerFactory.getLogger(ReplyRunner.class);
     private static final String NO_ROOM = "the operation log had no space in time; retry later";
+
+    /** A reply of this size fits into the heap that is reserved for its connection. */
+    private static final int UNCOUNTED_BYTES = 2048;
 
     private final EventExecutor timers;
     private final Executor loop;
@@ -132,10 +136,27 @@ public final class ReplyRunner {
 
     /**
      * Answers in parts, one in each turn of the event loop. What the earlier parts have read may not be synced yet.
+     * Between two parts the reply counts as memory of requests, and fails if there is not enough.
      */
     public void defer(PendingReply reply, Slice slice) {
         noteSlice(reply);
-        TimeSlices.next(timers, () -> loop.execute(() -> runSlice(reply, slice)));
+        int size = reply.out().size();
+        // The array of an output is up to twice as large as its content.
+        long held = size <= UNCOUNTED_BYTES || reply.writes() ? 0 : 2L * size;
+        RequestMemory memory = RequestMemory.OF_PROCESS;
+        if (held > 0 && !memory.takeMore(held)) {
+            fail(reply, held > memory.bytesMax() ? new SynapException(ErrorCode.REPLY_TOO_LARGE) : memory.exhausted());
+            nextTurn(() -> complete(reply));
+            return;
+        }
+        nextTurn(() -> {
+            memory.give(held);
+            runSlice(reply, slice);
+        });
+    }
+
+    private void nextTurn(Runnable task) {
+        TimeSlices.next(timers, () -> loop.execute(task));
     }
 
     private void runSlice(PendingReply reply, Slice slice) {

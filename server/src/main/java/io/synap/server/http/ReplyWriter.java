@@ -1,8 +1,14 @@
 package io.synap.server.http;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.util.internal.PlatformDependent;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.server.call.PendingReply;
+import io.synap.server.command.CommandCatalogue;
+import io.synap.server.limit.Limit;
 import io.synap.server.logging.LogContext;
+import io.synap.server.node.BufferBudget;
+import io.synap.server.node.RequestMemory;
 import io.synap.server.quota.Quota;
 import io.synap.server.tracing.RequestSpan;
 import io.synap.server.value.LargeBody;
@@ -26,6 +32,12 @@ import org.slf4j.LoggerFactory;
 /** Writes replies to the connection and counts them. Confined to one event loop. */
 final class ReplyWriter {
     private static final Logger LOG = LoggerFactory.getLogger(ReplyWriter.class);
+
+    /** The size above which a reply usually does not fit into the buffer of the operating system. */
+    private static final int LONG_BYTES = 256 * 1024;
+
+    /** The long replies of the process that clients have not read. All transports fail if the direct memory is used up. */
+    static final BufferBudget UNREAD = new BufferBudget(PlatformDependent.maxDirectMemory() / 3);
 
     /** RFC 9110, section 5.6.7: the day has two digits, unlike in Java's own format. */
     private static final DateTimeFormatter HTTP_DATE = DateTimeFormatter.ofPattern(
@@ -62,6 +74,11 @@ final class ReplyWriter {
             abandon(exchange);
             return;
         }
+        if (UNREAD.isExceeded() && isLongRead(exchange)) {
+            Limit.UNREAD_REPLIES.reached();
+            exchange.prepared = null;
+            exchange.fail(ErrorCode.OVERLOADED, "other clients have not read their long replies; retry later");
+        }
         putHead(exchange, response);
         LargeBody large = exchange.largeBody;
         if (large != null) {
@@ -72,15 +89,31 @@ final class ReplyWriter {
         if (body == null) {
             body = exchange.out().toBuffer();
         }
-        if (Gzip.suits(exchange, body.length(), gzipBytesMin)) {
+        // Compression is slower than reading, so bodies can pile up; without memory for that they are sent as they are.
+        if (Gzip.suits(exchange, body.length(), gzipBytesMin) && RequestMemory.OF_PROCESS.takeMore(heldBytes(body))) {
             sendCompressed(exchange, body, response);
         } else {
             end(exchange, body, response);
         }
     }
 
+    /** Replies to writes are never refused, because they can contain deliveries. */
+    private static boolean isLongRead(Exchange exchange) {
+        String command = exchange.commandName();
+        int bytes = exchange.prepared == null ? exchange.out().size() : exchange.prepared.length();
+        return bytes > LONG_BYTES
+                && !command.isEmpty()
+                && !CommandCatalogue.get(command).writes();
+    }
+
+    /** The heap of a body, and of the output from which it was copied. */
+    private static long heldBytes(Buffer body) {
+        return 3L * body.length();
+    }
+
     private void sendCompressed(Exchange exchange, Buffer plain, HttpServerResponse response) {
         context.executeBlocking(() -> Gzip.compress(plain), false)
+                .andThen(_ -> RequestMemory.OF_PROCESS.give(heldBytes(plain)))
                 .onComplete(
                         compressed -> {
                             if (response.closed()) {
@@ -105,6 +138,11 @@ final class ReplyWriter {
         }
         boolean hasBody = !head && mayHaveBody(exchange.status());
         Future<Void> sent = hasBody ? response.end(body) : response.end();
+        int length = body.length();
+        if (length > LONG_BYTES) {
+            UNREAD.changed(length);
+            var _ = sent.onComplete(_ -> UNREAD.changed(-length));
+        }
         done(exchange, head ? 0 : body.length());
         exchange.connection.replied(sent);
     }

@@ -19,6 +19,10 @@ import java.util.Base64;
  */
 public final class JsonOutput implements EncodedOutput {
     private static final int KEPT_BYTES_MAX = 256 * 1024;
+
+    /** Large arrays grow in steps of this size, because the heap must hold the old and the new one. */
+    private static final long GROWTH_BYTES_MAX = 8 << 20;
+
     private static final int BYTES_MAX = Integer.MAX_VALUE - 16;
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     /** Replaces an unpaired surrogate, which UTF-8 cannot encode. */
@@ -331,7 +335,8 @@ public final class JsonOutput implements EncodedOutput {
         if (needed > BYTES_MAX) {
             throw new OutOfMemoryError("a reply of " + needed + " bytes");
         }
-        return Arrays.copyOf(bytes, (int) Math.min(BYTES_MAX, Math.max(needed, bytes.length * 2L)));
+        return Arrays.copyOf(bytes, (int)
+                Math.min(BYTES_MAX, Math.max(needed, bytes.length + Math.min(bytes.length, GROWTH_BYTES_MAX))));
     }
 
     private static byte[] escapes() {

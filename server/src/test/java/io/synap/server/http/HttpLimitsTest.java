@@ -2,6 +2,7 @@ package io.synap.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.Eventually;
 import io.synap.server.node.RequestMemory;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,6 +35,26 @@ final class HttpLimitsTest {
     @AfterAll
     void stop() {
         server.close();
+    }
+
+    @Test
+    void longReadsAreRefusedWhileOthersAreUnread() {
+        assertThat(server.send("PUT /api/v1/kv/wide", "w".repeat(16_000)).statusCode())
+                .isEqualTo(201);
+        String keys = "{\"keys\":[" + "\"wide\",".repeat(20) + "\"wide\"]}";
+        long before = ReplyWriter.UNREAD.taken();
+        long others = 1L << 50;
+        ReplyWriter.UNREAD.changed(others);
+        try {
+            assertThat(server.ask("POST /api/v1/kv/mget", keys))
+                    .startsWith("503")
+                    .contains("OVERLOADED");
+            assertThat(server.send("GET /api/v1/kv/wide", "").statusCode()).isEqualTo(200);
+        } finally {
+            ReplyWriter.UNREAD.changed(-others);
+        }
+        assertThat(server.send("POST /api/v1/kv/mget", keys).body()).hasSizeGreaterThan(21 * 16_000);
+        Eventually.until(() -> ReplyWriter.UNREAD.taken() <= before);
     }
 
     @Test

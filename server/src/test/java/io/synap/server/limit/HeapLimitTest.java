@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
+import io.synap.server.node.RequestMemory;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.net.URI;
@@ -17,15 +18,31 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A heap that fills up leads to refusals, not to the end of the process. */
 @Timeout(60)
 final class HeapLimitTest {
+    private static SynapServer server;
+    private static String address;
+
     private final TestHeap heap = new TestHeap();
-    private String address = "";
+
+    @BeforeAll
+    static void start() throws IOException {
+        server = TestServer.start(
+                SynapConfig.load(null, Map.of(), List.of("http.port=0", "resp.port=0", "persistence.enabled=false")));
+        address = server.describe().replaceFirst(".*http=(127.0.0.1:\\d+).*", "$1");
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
 
     @AfterEach
     void close() {
@@ -64,9 +81,6 @@ final class HeapLimitTest {
 
     @Test
     void aFullHeapRefusesWhatWouldStayAndServesWhatExists() throws Exception {
-        SynapServer server = TestServer.start(
-                SynapConfig.load(null, Map.of(), List.of("http.port=0", "resp.port=0", "persistence.enabled=false")));
-        address = server.describe().replaceFirst(".*http=(127.0.0.1:\\d+).*", "$1");
         try (RespClient redis = new RespClient(server.respPort());
                 HttpClient http = HttpClient.newBuilder()
                         .version(HttpClient.Version.HTTP_1_1)
@@ -100,8 +114,31 @@ final class HeapLimitTest {
                     .contains("heap");
             assertThat(Limit.HEAP.count() - before).isEqualTo(19);
             useWhatExists(redis, http);
-        } finally {
-            server.close();
+        }
+    }
+
+    @Test
+    void aLongReplyNeedsMemoryOfRequests() throws Exception {
+        RequestMemory memory = RequestMemory.OF_PROCESS;
+        try (RespClient redis = new RespClient(server.respPort());
+                HttpClient http = HttpClient.newBuilder()
+                        .version(HttpClient.Version.HTTP_1_1)
+                        .build()) {
+            for (int i = 0; i < 50; i++) {
+                redis.call("SET", i + "k".repeat(10_000), "v");
+            }
+            long before = memory.taken();
+            long others = memory.bytesMax() - before - 100_000;
+            assertThat(memory.takeMore(others)).isTrue();
+            try {
+                assertThat(send(http, request("kv"))).contains("OVERLOADED");
+            } finally {
+                memory.give(others);
+            }
+            assertThat(send(http, request("kv"))).hasSizeGreaterThan(500_000);
+            assertThat(send(http, request("kv").header("Accept-Encoding", "gzip")))
+                    .hasSizeLessThan(50_000);
+            assertThat(memory.taken()).isLessThanOrEqualTo(before);
         }
     }
 

@@ -29,6 +29,7 @@ final class KeyScan implements Slice {
 
     private static final int STEP_KEYS = 64;
     private static final int SLICE_KEYS = 2_048;
+    private static final long SLICE_BYTES = 256 * 1024;
     /** Maximum number of steps in a slice, since shards can be empty. */
     private static final int SLICE_STEPS = 128;
 
@@ -72,7 +73,8 @@ final class KeyScan implements Slice {
     @Override
     public boolean write(ValueOutput out) {
         long visitedBefore = visited;
-        for (int step = 0; step < SLICE_STEPS && visited - visitedBefore < SLICE_KEYS; step++) {
+        long sizeMax = out.size() + SLICE_BYTES;
+        for (int step = 0; step < SLICE_STEPS && visited - visitedBefore < SLICE_KEYS && out.size() < sizeMax; step++) {
             long from = cursor;
             int sizeBefore = out.size();
             int foundBefore = found;
