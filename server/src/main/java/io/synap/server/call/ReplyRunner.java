@@ -144,7 +144,7 @@ public final class ReplyRunner {
         // The array of an output is up to twice as large as its content.
         long held = size <= UNCOUNTED_BYTES || reply.writes() ? 0 : 2L * size;
         RequestMemory memory = RequestMemory.OF_PROCESS;
-        if (held > 0 && !memory.takeMore(held)) {
+        if (held > 0 && !memory.takeToRead(held, 0)) {
             fail(reply, held > memory.bytesMax() ? new SynapException(ErrorCode.REPLY_TOO_LARGE) : memory.exhausted());
             nextTurn(() -> complete(reply));
             return;
