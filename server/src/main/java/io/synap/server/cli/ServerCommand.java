@@ -45,7 +45,7 @@ final class ServerCommand implements Callable<Integer> {
         HangupSignal.reload(() -> running);
         SynapServer server = start(loaded);
         running = server;
-        HeapLimit.watch(RequestMemory.OF_PROCESS::taken);
+        HeapLimit.watch(loaded.config().cluster().enabled(), RequestMemory.OF_PROCESS::taken);
         Thread hook = Thread.ofPlatform().name("synap-stop").unstarted(this::stopRunning);
         Runtime.getRuntime().addShutdownHook(hook);
         Logging.started();

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe. Each kind has a limit of its own, but their products exceed any heap, and a process fails when its heap is
  * used up.
  *
- * <p>The heap is measured, not calculated. The use after a collection includes old garbage, so a high value is confirmed by
- * a full collection.
+ * <p>The heap is measured, not calculated. The use after a collection includes old garbage, so a full collection confirms it
+ * before anything is refused.
  */
 public final class HeapLimit {
     /** The consumers that a queue or group can always have, so that its messages can be received. */
@@ -27,6 +27,9 @@ public final class HeapLimit {
     /** Above this percentage nothing is added. It is below the old generation, which has two thirds. */
     private static final int FULL_PERCENT = 60;
 
+    /** A member of a cluster may use this much more, because Ratis keeps its last full segment on the heap. */
+    private static final long MEMBER_BYTES = 8 << 20;
+
     /** The growth after which another full collection is worth its pause, in percent of the heap. */
     private static final int GROWTH_PERCENT = 4;
 
@@ -37,12 +40,16 @@ public final class HeapLimit {
     private static volatile @Nullable HeapLimit ofProcess;
 
     private final long heapBytes;
+    private final long fullBytes;
     private final LongSupplier used;
     private final Runnable collect;
     private final LongSupplier nanos;
 
-    /** The heap in use without garbage and requests; exact only above {@link #HIGH_PERCENT}. Written under the lock. */
+    /** The heap in use without requests. Written under the lock, as are the next two. */
     private volatile long liveBytes;
+
+    /** Whether the live bytes can include garbage. They never do above the limit. */
+    private volatile boolean isEstimate = true;
 
     private volatile long measuredNanos;
 
@@ -50,18 +57,23 @@ public final class HeapLimit {
      * @param used the heap in use with garbage, but without requests
      * @param collect runs a full collection
      */
-    HeapLimit(long heapBytes, LongSupplier used, Runnable collect, LongSupplier nanos) {
+    HeapLimit(long heapBytes, boolean isMember, LongSupplier used, Runnable collect, LongSupplier nanos) {
         this.heapBytes = heapBytes;
+        this.fullBytes = percent(FULL_PERCENT) + (isMember ? MEMBER_BYTES : 0);
         this.used = used;
         this.collect = collect;
         this.nanos = nanos;
     }
 
-    /** @param requests the heap that requests use at the moment */
-    public static void watch(LongSupplier requests) {
+    /**
+     * @param isMember whether the server is a member of a cluster
+     * @param requests the heap that requests use at the moment
+     */
+    public static void watch(boolean isMember, LongSupplier requests) {
         Runtime jvm = Runtime.getRuntime();
         HeapLimit limit = new HeapLimit(
                 jvm.maxMemory(),
+                isMember,
                 () -> jvm.totalMemory() - jvm.freeMemory() - requests.getAsLong(),
                 System::gc,
                 System::nanoTime);
@@ -80,10 +92,13 @@ public final class HeapLimit {
     /** Called after each collection. */
     synchronized void collected() {
         long bytes = used.getAsLong();
-        if (bytes > Math.max(percent(HIGH_PERCENT), liveBytes + percent(GROWTH_PERCENT))) {
+        if (bytes <= liveBytes + percent(GROWTH_PERCENT)) {
+            liveBytes = Math.min(liveBytes, bytes);
+        } else if (bytes > fullBytes) {
             measure();
         } else {
-            liveBytes = Math.min(liveBytes, bytes);
+            liveBytes = bytes;
+            isEstimate = true;
         }
     }
 
@@ -91,22 +106,23 @@ public final class HeapLimit {
         collect.run();
         liveBytes = used.getAsLong();
         measuredNanos = nanos.getAsLong();
+        isEstimate = false;
     }
 
-    /** The live bytes above a percentage. An idle server collects nothing, so an old result is measured again. */
-    private long above(int percent) {
-        if (liveBytes > percent(percent) && isOutdated()) {
+    /** Whether more than this is live. An idle server collects nothing, so an old result is measured again. */
+    private boolean exceeds(long bytes) {
+        if (liveBytes > bytes && isDoubtful()) {
             synchronized (this) {
-                if (isOutdated()) {
+                if (isDoubtful()) {
                     measure();
                 }
             }
         }
-        return Math.max(0, liveBytes - percent(percent));
+        return liveBytes > bytes;
     }
 
-    private boolean isOutdated() {
-        return nanos.getAsLong() - measuredNanos > VALID_NANOS;
+    private boolean isDoubtful() {
+        return isEstimate || nanos.getAsLong() - measuredNanos > VALID_NANOS;
     }
 
     private long percent(int percent) {
@@ -116,7 +132,7 @@ public final class HeapLimit {
     /** Whether nothing may be added that outlasts its request. */
     public static boolean isReached() {
         HeapLimit limit = ofProcess;
-        return limit != null && limit.above(FULL_PERCENT) > 0;
+        return limit != null && limit.exceeds(limit.fullBytes);
     }
 
     /** @throws SynapException LIMIT_REACHED if the limit {@link #isReached} */
@@ -129,7 +145,7 @@ public final class HeapLimit {
     public static SynapException refusal() {
         return Limit.HEAP.refuses(new SynapException(
                 ErrorCode.LIMIT_REACHED,
-                "subscriptions, queues, rooms, groups and consumers use " + FULL_PERCENT
+                "connections, subscriptions, queues, rooms and groups use " + FULL_PERCENT
                         + " % of the heap; remove some, or set a larger heap with SYNAP_JAVA_OPTS=-Xmx"));
     }
 
@@ -139,11 +155,11 @@ public final class HeapLimit {
         return limit == null ? 0 : Math.max(0, limit.liveBytes - limit.percent(HIGH_PERCENT));
     }
 
-    /** Updates {@link #withheldBytes}, after a request found too little memory. */
-    public static void update() {
+    /** Removes garbage from {@link #withheldBytes}. It can pause the process, so it is for requests that need these bytes. */
+    public static void confirm() {
         HeapLimit limit = ofProcess;
         if (limit != null) {
-            var _ = limit.above(HIGH_PERCENT);
+            var _ = limit.exceeds(limit.percent(HIGH_PERCENT));
         }
     }
 }

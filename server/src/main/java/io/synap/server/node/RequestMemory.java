@@ -82,6 +82,17 @@ public final class RequestMemory {
     }
 
     private boolean take(long bytes, long limit) {
+        if (takeUnlessWithheld(bytes, limit)) {
+            return true;
+        }
+        if (taken.get() + bytes > limit) {
+            return false;
+        }
+        HeapLimit.confirm();
+        return takeUnlessWithheld(bytes, limit);
+    }
+
+    private boolean takeUnlessWithheld(long bytes, long limit) {
         // Small requests can always use an eighth, so that clients can remove what fills the heap.
         long left = Math.max(bytesMax / 8, limit - HeapLimit.withheldBytes());
         return taken.getAndUpdate(now -> now + bytes <= left ? now + bytes : now) + bytes <= left;
@@ -154,7 +165,6 @@ public final class RequestMemory {
 
     /** The error for a request that can be sent again later. */
     public SynapException exhausted() {
-        HeapLimit.update();
         refused.increment();
         return Limit.REQUEST_MEMORY.refuses(new SynapException(
                 ErrorCode.OVERLOADED,

@@ -59,13 +59,32 @@ final class HeapLimitTest {
     }
 
     @Test
-    void aHighUseThatDoesNotGrowIsMeasuredOnce() {
-        heap.collected(55, 0);
-        heap.collected(55, 3);
-        heap.shrinks(55, 60);
+    void aHighUseBelowTheLimitCausesNoFullCollection() {
+        heap.collected(45, 0);
+        heap.collected(45, 10);
+        heap.shrinks(45, 60);
         assertThat(HeapLimit.isReached()).isFalse();
+        assertThat(heap.fullCollections()).isZero();
+    }
+
+    @Test
+    void aConfirmedUseThatDoesNotGrowIsMeasuredOnce() {
+        heap.collected(55, 5);
+        HeapLimit.confirm();
+        heap.collected(55, 3);
+        HeapLimit.confirm();
         assertThat(HeapLimit.withheldBytes()).isEqualTo(15 * TestHeap.MB);
         assertThat(heap.fullCollections()).isEqualTo(1);
+    }
+
+    @Test
+    void aMemberOfAClusterHasRoomForItsLog() {
+        try (TestHeap ofMember = new TestHeap(true)) {
+            ofMember.collected(63, 0);
+            assertThat(HeapLimit.isReached()).isFalse();
+            ofMember.collected(69, 0);
+            assertThat(HeapLimit.isReached()).isTrue();
+        }
     }
 
     @Test

@@ -12,10 +12,14 @@ public final class TestHeap implements AutoCloseable {
     private final AtomicLong garbage = new AtomicLong();
     private final AtomicLong nanos = new AtomicLong();
     private final AtomicInteger fullCollections = new AtomicInteger();
-    private final HeapLimit limit =
-            new HeapLimit(100 * MB, () -> live.get() + garbage.get(), this::collect, nanos::get);
+    private final HeapLimit limit;
 
     public TestHeap() {
+        this(false);
+    }
+
+    TestHeap(boolean ofMember) {
+        limit = new HeapLimit(100 * MB, ofMember, () -> live.get() + garbage.get(), this::collect, nanos::get);
         HeapLimit.install(limit);
     }
 
@@ -37,7 +41,7 @@ public final class TestHeap implements AutoCloseable {
         nanos.addAndGet(TimeUnit.SECONDS.toNanos(seconds));
     }
 
-    int fullCollections() {
+    public int fullCollections() {
         return fullCollections.get();
     }
 

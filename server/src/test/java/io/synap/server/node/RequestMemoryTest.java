@@ -40,6 +40,19 @@ class RequestMemoryTest {
     }
 
     @Test
+    void garbageIsCollectedOnlyWhenARequestNeedsItsRoom() {
+        RequestMemory memory = new RequestMemory(50 * TestHeap.MB, 60_000);
+        try (TestHeap heap = new TestHeap()) {
+            heap.collected(20, 35);
+            assertThat(memory.takeToRead(30 * TestHeap.MB, 0)).isTrue();
+            assertThat(memory.takeToRead(21 * TestHeap.MB, 0)).isFalse();
+            assertThat(heap.fullCollections()).isZero();
+            assertThat(memory.takeToRead(20 * TestHeap.MB, 0)).isTrue();
+            assertThat(heap.fullCollections()).isEqualTo(1);
+        }
+    }
+
+    @Test
     void largeRequestsWaitInTheirOrderAndSmallOnesPass() {
         RequestMemory memory = new RequestMemory(100 * MIB, 60_000);
         List<String> admitted = new ArrayList<>();
