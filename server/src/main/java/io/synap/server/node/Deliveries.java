@@ -5,6 +5,7 @@ import io.synap.engine.family.Outcome;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.operation.Bytes;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -184,13 +185,15 @@ public final class Deliveries {
             }
         }
 
-        /** Ends the subscription and returns the messages that it held; nothing if it has ended before. */
+        /** Ends the subscription and returns the messages that it held, by id; nothing if it has ended before. */
         public List<Delivery> close() {
             if (closed) {
                 return List.of();
             }
             closed = true;
             List<Delivery> left = all();
+            // They return in slices, between which other consumers receive.
+            left.sort(Comparator.comparingLong(Delivery::id));
             synchronized (queue) {
                 waiting = false;
                 left.forEach(delivery -> queue.entries.remove(key(delivery.id)));

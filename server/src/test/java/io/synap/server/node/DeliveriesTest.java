@@ -20,4 +20,17 @@ final class DeliveriesTest {
         }
         assertThat(holder.close()).containsExactly(new Deliveries.Delivery(messages, 1));
     }
+
+    /** They return to their queue in slices, and other consumers receive in between. */
+    @Test
+    void theMessagesOfASubscriptionThatEndsAreInTheirOrder() {
+        Deliveries.Holder holder = new Deliveries().open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
+        for (int id = 1; id <= 1_000; id++) {
+            holder.took(id, 1);
+        }
+        assertThat(holder.close())
+                .extracting(Deliveries.Delivery::id)
+                .hasSize(1_000)
+                .isSorted();
+    }
 }
