@@ -35,9 +35,6 @@ final class YamlSource {
     private final Catalogue catalogue;
     private final ConfigLoader loader;
 
-    /** The keys by their paths, because {@code http.port} and {@code port} in {@code http} are one setting. */
-    private final Map<String, Node> seen = new HashMap<>();
-
     YamlSource(Path file, Catalogue catalogue, ConfigLoader loader) {
         this.file = file;
         this.catalogue = catalogue;
@@ -86,6 +83,7 @@ final class YamlSource {
     }
 
     private void readMapping(MappingNode mapping, String prefix) {
+        Map<String, Node> seen = new HashMap<>();
         for (NodeTuple entry : mapping.getValue()) {
             Node key = entry.getKeyNode();
             if (!(key instanceof ScalarNode name)) {
@@ -93,7 +91,7 @@ final class YamlSource {
                 continue;
             }
             String path = prefix + name.getValue();
-            Node first = seen.putIfAbsent(catalogue.isSection(path) ? prefix + "/" + name.getValue() : path, key);
+            Node first = seen.putIfAbsent(name.getValue(), key);
             if (first != null) {
                 int line = first.getStartMark().getLine() + 1;
                 loader.problem(place(key), path + ": is already set in line " + line);

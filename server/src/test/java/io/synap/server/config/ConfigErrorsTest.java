@@ -117,8 +117,14 @@ class ConfigErrorsTest {
     void duplicateKeyIsAProblem() throws IOException {
         assertThat(fileProblems("http:\n  port: 1\n  host: localhost\n  port: 1\n"))
                 .containsExactly("synap.yml:4:3: http.port: is already set in line 2");
-        assertThat(fileProblems("http.port: 1\nhttp:\n  port: 2\n"))
-                .containsExactly("synap.yml:3:3: http.port: is already set in line 1");
+    }
+
+    /** Scripts append such lines to a file that has the sections. */
+    @Test
+    void aLineWithDotsCanOverrideASection() throws IOException {
+        Path file = file("http:\n  port: 1\nhttp.port: 2\n");
+
+        assertThat(SynapConfig.load(file, Map.of(), List.of()).http().port()).isEqualTo(2);
     }
 
     @Test
