@@ -63,6 +63,8 @@ final class ServerCommand implements Callable<Integer> {
     /** Returns false if the process is being stopped. A signal waits until the server has started, to stop it cleanly. */
     private synchronized boolean startAgain(SynapServer closed) throws IOException {
         if (!stopping) {
+            // If the start fails, the clean stop before it must not decide the exit code.
+            running = null;
             SynapServer server = closed.startAgain();
             running = server;
             LOG.info("{}, after a restart within the process", server.describe());

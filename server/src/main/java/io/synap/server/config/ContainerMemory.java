@@ -26,6 +26,12 @@ public final class ContainerMemory {
     /** The limits of socket buffers never exceed this, even if the virtual machine allows more. */
     private static final long SOCKET_BUFFERS_BYTES_MAX = 256L << 20;
 
+    /** What a member of a cluster takes besides: the classes, compiled code, threads and buffers of Ratis. */
+    private static final long MEMBER_BYTES = 96L << 20;
+
+    /** What Ratis takes to write entries. A member also has a second ring. */
+    private static final long MEMBER_BUFFERS_BYTES = 9L << 20;
+
     private ContainerMemory() {}
 
     /**
@@ -34,9 +40,18 @@ public final class ContainerMemory {
      * @throws ConfigException if the process itself needs all memory
      */
     static long budgetBytes() {
+        return budgetBytes(false);
+    }
+
+    /** As {@link #budgetBytes()}, for a member of a cluster. */
+    static long memberBudgetBytes() {
+        return budgetBytes(true);
+    }
+
+    private static long budgetBytes(boolean member) {
         // The virtual machine respects the limits of cgroups, version 1 and 2.
         OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-        return budget(system.getTotalMemorySize(), Runtime.getRuntime().maxMemory(), socketBuffersBytes());
+        return budget(system.getTotalMemorySize(), Runtime.getRuntime().maxMemory(), socketBuffersBytes(), member);
     }
 
     /** The maximum size of all socket buffers. */
@@ -44,15 +59,31 @@ public final class ContainerMemory {
         return Math.min(PlatformDependent.maxDirectMemory(), SOCKET_BUFFERS_BYTES_MAX);
     }
 
-    static long budget(long totalBytes, long heapBytes, long socketBuffersBytes) {
-        long own = heapBytes + socketBuffersBytes + VIRTUAL_MACHINE_BYTES;
+    /** @throws ConfigException if the buffers of the log do not fit into the direct memory of the virtual machine */
+    public static void ensureRoomForLog(long ringBytes, boolean member) {
+        ensureRoomForLog(ringBytes, member, PlatformDependent.maxDirectMemory());
+    }
+
+    static void ensureRoomForLog(long ringBytes, boolean member, long directBytes) {
+        long needed = member ? 2 * ringBytes + MEMBER_BUFFERS_BYTES : ringBytes;
+        if (needed >= directBytes) {
+            throw new ConfigException(List.of("the log needs " + megabytes(needed) + " of the " + megabytes(directBytes)
+                    + " that it shares with socket buffers; "
+                    + (member ? "give a member of a cluster at least 512 MB, " : "")
+                    + "raise -XX:MaxDirectMemorySize, or lower persistence.ring_bytes"));
+        }
+    }
+
+    static long budget(long totalBytes, long heapBytes, long socketBuffersBytes, boolean member) {
+        long own = heapBytes + socketBuffersBytes + VIRTUAL_MACHINE_BYTES + (member ? MEMBER_BYTES : 0);
         long left = (totalBytes - own) / 100 * STORED_PERCENT;
         if (left < LEAST_BYTES) {
             throw new ConfigException(List.of("memory.max: auto leaves no room for data: there are "
                     + megabytes(totalBytes)
                     + ", and the process takes up to " + megabytes(own) + " itself (heap " + megabytes(heapBytes)
                     + ", socket buffers " + megabytes(socketBuffersBytes)
-                    + "); give the container at least 256 MB, lower the heap (-Xmx), or set memory.max"));
+                    + "); give the container at least " + (member ? 512 : 256)
+                    + " MB, lower the heap (-Xmx), or set memory.max"));
         }
         return Math.min(share(totalBytes), left);
     }

@@ -45,7 +45,7 @@ public final class LiveSettings {
     public LiveSettings(LoadedConfig loaded) {
         this.source = loaded.source();
         this.current = loaded;
-        this.memoryMaxBytes = loaded.config().memory().limitBytes();
+        this.memoryMaxBytes = loaded.config().memoryLimitBytes();
     }
 
     /** The current configuration. */
@@ -158,7 +158,7 @@ public final class LiveSettings {
         }
         Map<String, String> allPlaces = new HashMap<>(current.places());
         allPlaces.putAll(places);
-        memoryMaxBytes = changed.memory().limitBytes();
+        memoryMaxBytes = changed.memoryLimitBytes();
         current = new LoadedConfig(changed, allPlaces, source);
         listeners.forEach(listener -> listener.accept(changed));
     }

@@ -127,7 +127,7 @@ sealed interface RedisParameter {
         return new Live(
                 "maxmemory",
                 "memory.max",
-                config -> Long.toString(config.memory().limitBytes()),
+                config -> Long.toString(config.memoryLimitBytes()),
                 RedisParameter::memoryText,
                 "argument must be 0, or a memory value of at least " + ByteSize.format(ContainerMemory.LEAST_BYTES));
     }

@@ -73,4 +73,9 @@ public record SynapConfig(
             @Nullable Path file, Path workingFolder, Map<String, String> environment, List<String> sets) {
         return ConfigSource.of(file, workingFolder, environment, sets).load().config();
     }
+
+    /** The maximum memory for data in bytes. With {@code auto}, a member of a cluster has less than a single server. */
+    public long memoryLimitBytes() {
+        return cluster.enabled() ? memory.max().orElseGet(ContainerMemory::memberBudgetBytes) : memory.limitBytes();
+    }
 }

@@ -23,6 +23,7 @@ import io.synap.replication.shipping.Replicas;
 import io.synap.replication.shipping.Source;
 import io.synap.replication.shipping.Timing;
 import io.synap.replication.snapshot.SnapshotOptions;
+import io.synap.server.config.ContainerMemory;
 import io.synap.server.config.PersistenceConfig;
 import io.synap.server.config.ReadProof;
 import io.synap.server.config.SynapConfig;
@@ -96,6 +97,7 @@ final class Storage implements Stored, AutoCloseable {
                     + " './synap backup' and './synap restore' for a server of its own");
         }
         if (kept.enabled()) {
+            ContainerMemory.ensureRoomForLog(kept.ringBytes(), config.cluster().enabled());
             NeededLevel.ensureAtMost(FeatureLevel.MAX, new DiskFiles(), kept.dir());
         }
         SecureRandom random = new SecureRandom();
@@ -191,7 +193,7 @@ final class Storage implements Stored, AutoCloseable {
             RandomGenerator random) {
         OperationLog log = persistence == null ? null : persistence.log();
         MemoryBudget budget = new MemoryBudget(
-                engine::usedBytes, config.memory().limitBytes(), config.memory().policy());
+                engine::usedBytes, config.memoryLimitBytes(), config.memory().policy());
         budget.boundFamilies(config.memory().messagesPercentMax());
         boolean gated = agreed != null || config.persistence().fsync() == FsyncPolicy.ALWAYS;
         Node node = new Node(
@@ -314,7 +316,7 @@ final class Storage implements Stored, AutoCloseable {
             engine.trackAccess(tracking(policy));
         }
         node.notices().enable(config.pubsub().notices());
-        node.budget().change(config.memory().limitBytes(), policy);
+        node.budget().change(config.memoryLimitBytes(), policy);
         if (persistence != null) {
             persistence.snapshots().change(snapshotOptions(config));
             persistence.log().holds().limit(config.replication().logBytesMax());

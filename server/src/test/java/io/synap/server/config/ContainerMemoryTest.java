@@ -22,15 +22,33 @@ class ContainerMemoryTest {
         "16384, 8192, 256, 6246"
     })
     void theProcessIsSubtracted(long total, long heap, long buffers, long budget) {
-        assertThat(ContainerMemory.budget(total << 20, heap << 20, buffers << 20) >> 20)
+        assertThat(ContainerMemory.budget(total << 20, heap << 20, buffers << 20, false) >> 20)
                 .isEqualTo(budget);
     }
 
     @Test
     void aContainerThatTheProcessFillsIsRefused() {
-        assertThatThrownBy(() -> ContainerMemory.budget(200 << 20, 64 << 20, 32 << 20))
+        assertThatThrownBy(() -> ContainerMemory.budget(200 << 20, 64 << 20, 32 << 20, false))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("there are 200 MB, and the process takes up to 224 MB itself")
                 .hasMessageContaining("or set memory.max");
+    }
+
+    @Test
+    void aLogThatDoesNotFitIntoDirectMemoryIsRefused() {
+        ContainerMemory.ensureRoomForLog(16 << 20, false, 32 << 20);
+        ContainerMemory.ensureRoomForLog(16 << 20, true, 64 << 20);
+        assertThatThrownBy(() -> ContainerMemory.ensureRoomForLog(16 << 20, true, 32 << 20))
+                .hasMessageContainingAll("41 MB of the 32 MB", "at least 512 MB");
+        assertThatThrownBy(() -> ContainerMemory.ensureRoomForLog(1 << 30, false, 256 << 20))
+                .hasMessageContaining("persistence.ring_bytes");
+    }
+
+    @Test
+    void aMemberOfAClusterLeavesLessForData() {
+        assertThat(ContainerMemory.budget(512 << 20, 128 << 20, 64 << 20, true) >> 20)
+                .isEqualTo(76);
+        assertThatThrownBy(() -> ContainerMemory.budget(256 << 20, 64 << 20, 32 << 20, true))
+                .hasMessageContaining("at least 512 MB");
     }
 }
