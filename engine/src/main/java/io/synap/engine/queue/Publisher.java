@@ -45,6 +45,8 @@ final class Publisher {
         if (queue.setting(QueueSetting.OVERFLOW) != 0) {
             dropOldest(queue, newMessage.dropsById(), now);
         }
+        // Purged messages no longer count as used memory, so they must be freed faster than others take their place.
+        var _ = queue.memory.freeRetired(2 * outcome.count());
         outcome.applied(0);
         outcome.number(outcome.count());
     }

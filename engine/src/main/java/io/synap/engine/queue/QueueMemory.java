@@ -59,15 +59,17 @@ final class QueueMemory {
     /** Frees a part of the data set aside, and empties sparse pages; returns true if there is more to do. */
     boolean tidy(Slab.Tenant tenant) {
         boolean more = largePayloads.bury(BURIALS_PER_SLICE);
+        // Pages cannot be emptied while they contain data set aside, because it belongs to no queue.
+        return (retired.isEmpty() ? messages.empty(tenant) : freeRetired(FREED_PER_SLICE)) || more;
+    }
+
+    /** Frees about this many messages that were set aside; false if there are none, or an image still reads them. */
+    boolean freeRetired(int most) {
         Retired first = retired.peek();
-        if (first == null) {
-            // Pages cannot be emptied while they contain data set aside, because it belongs to no queue.
-            return messages.empty(tenant) || more;
+        if (first == null || units.isRead(first.lastImage())) {
+            return false;
         }
-        if (units.isRead(first.lastImage())) {
-            return more;
-        }
-        if (!first.remains().free(FREED_PER_SLICE)) {
+        if (!first.remains().free(most)) {
             retired.remove();
         }
         return true;

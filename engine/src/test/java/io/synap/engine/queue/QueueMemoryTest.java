@@ -43,6 +43,15 @@ final class QueueMemoryTest {
     }
 
     @Test
+    void messagesAfterAPurgeUseTheMemoryOfThePurgedOnes() {
+        publish(20_000, PAYLOAD);
+        long full = store.shard.queues().slabBytes();
+        store.purge(Scope.ALL);
+        publish(20_000, PAYLOAD);
+        assertThat(store.shard.queues().slabBytes()).isLessThan(full * 5 / 4);
+    }
+
+    @Test
     void manyQueuesKeepFewIdleConsumersEach() {
         Consumers consumers = new Consumers(1);
         NativeBuffer name = new NativeBuffer(Long.BYTES);
