@@ -29,6 +29,9 @@ public final class Miner {
 
     private final Map<Long, Neighbours> byLayout = new HashMap<>();
     private long patternBytes;
+    /** Merged patterns stay in {@link #byTokens} until the next eviction. */
+    private long mergedBytes;
+
     private long messages;
     private long created;
     private long evicted;
@@ -52,7 +55,7 @@ public final class Miner {
         Long hash = tokens.hash();
         LogPattern pattern = byTokens.get(hash);
         if (pattern == null) {
-            if (patternBytes + (long) byTokens.size() * ENTRY_BYTES > bytesMax) {
+            if (patternBytes + mergedBytes + (long) byTokens.size() * ENTRY_BYTES > bytesMax) {
                 evict();
             }
             pattern = learn(tokens);
@@ -103,6 +106,7 @@ public final class Miner {
             patternBytes -= each.bytes();
             neighbours.remove(each);
             if (each != oldest) {
+                mergedBytes += each.bytes();
                 each.mergeInto(oldest);
                 end(each);
             }
@@ -139,6 +143,7 @@ public final class Miner {
         }
         // A message of a wider pattern finds it again among its neighbours.
         byTokens.clear();
+        mergedBytes = 0;
         patterns.forEach(each -> byTokens.put(Tokens.hash(each.tokens(), each.tokens().length), each));
     }
 }

@@ -107,10 +107,12 @@ final class Neighbours {
             if (count == 0 || count > constants || (best != null && count >= Long.bitCount(best.positions()))) {
                 continue;
             }
-            List<LogPattern> group = near.stream()
-                    .filter(each -> (each.difference() & ~positions) == 0)
-                    .map(Near::pattern)
-                    .toList();
+            List<LogPattern> group = new ArrayList<>();
+            for (Near each : near) {
+                if ((each.difference() & ~positions) == 0) {
+                    group.add(each.pattern());
+                }
+            }
             if (varies(group, positions, constants, contexts)) {
                 best = new Merge(group, positions);
             }
@@ -140,7 +142,7 @@ final class Neighbours {
         int open = 0;
         int fewest = Integer.MAX_VALUE;
         boolean firstIsOpen = false;
-        for (long rest = positions; rest != 0; rest &= rest - 1) {
+        for (long rest = positions; rest != 0 && fewest >= VALUES; rest &= rest - 1) {
             int position = Long.numberOfTrailingZeros(rest);
             Set<Integer> values = new HashSet<>();
             group.forEach(each -> values.add(each.tokens()[position]));

@@ -23,6 +23,8 @@ final class Tokens {
 
     private static final String LIST_MARKS = ",:;|-";
     private static final int REPEAT_TOKENS_MAX = 8;
+    /** Above all characters, so that no first letter of another word cancels it. */
+    private static final int NUMBERED_WORD_SEED = 1 << Character.SIZE;
 
     private final int[] values = new int[COUNT_MAX];
     private final int[] starts = new int[COUNT_MAX];
@@ -67,7 +69,7 @@ final class Tokens {
 
     /** Adds a word. Characters from {@code constantEnd} on, such as the 0 of eth0, can vary. */
     void word(int start, int constantEnd, int end) {
-        int hash = constantEnd < end ? 1 : 0;
+        int hash = constantEnd < end ? NUMBERED_WORD_SEED : 0;
         for (int i = start; i < constantEnd; i++) {
             hash = (hash ^ line.charAt(i)) * 0x01000193;
         }

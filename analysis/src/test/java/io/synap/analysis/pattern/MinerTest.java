@@ -2,6 +2,7 @@ package io.synap.analysis.pattern;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -98,6 +99,28 @@ class MinerTest {
                 .isEqualTo(ended.size())
                 .isEqualTo(20_002 - miner.patterns().size());
         assertThat(add("this happens once").id()).isEqualTo(rare.id());
+    }
+
+    @Test
+    void mergedPatternsCountForTheMemory() {
+        List<WeakReference<LogPattern>> merged = new ArrayList<>();
+        int bytesMax = 500_000;
+        Miner small = new Miner(bytesMax, each -> merged.add(new WeakReference<>(each)));
+        Random random = new Random(1);
+        int chars = 2_000;
+        for (int i = 0; i < 70; i++) {
+            String rest = (" " + word(random).repeat(12)).repeat(21);
+            NAMES.subList(0, 8).forEach(name -> small.add(name + rest, 0));
+        }
+        System.gc();
+        assertThat(merged).hasSize(70 * 7);
+        assertThat(merged.stream().filter(each -> !each.refersTo(null)).count()).isLessThan(bytesMax / chars);
+        assertThat(small.patterns()).hasSize(70);
+    }
+
+    @Test
+    void aNameWithANumberIsNoOtherWord() {
+        assertThat(add("host vm1 is down")).isSameAs(add("host vm2 is down")).isNotSameAs(add("host wm is down"));
     }
 
     private static String word(Random random) {
