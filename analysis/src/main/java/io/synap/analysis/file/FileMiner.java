@@ -98,8 +98,10 @@ public final class FileMiner {
 
     private void add(Read each, Header header) throws IOException {
         if (!each.continues()) {
-            pattern = miner.add(each.line().text(), each.line().messageStart(header))
-                    .number();
+            Line line = each.line();
+            int start = line.messageStart(header);
+            String message = line.messageInFields(start);
+            pattern = (message == null ? miner.add(line.text(), start) : miner.add(message, 0)).number();
         }
         assignments.line(pattern);
     }

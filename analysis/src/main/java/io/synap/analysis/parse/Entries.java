@@ -28,6 +28,8 @@ public final class Entries {
             "[signal SIG");
 
     private static final int CLASS_CHARS_MAX = 256;
+    /** Python names a class in a function {@code take.<locals>.Closed}. */
+    private static final String NAME_MARKS = ".<>";
 
     private State state = State.NONE;
     private boolean started;
@@ -87,8 +89,10 @@ public final class Entries {
         };
     }
 
+    /** The blank that pads a level to five characters, as in " INFO" above "ERROR", is no indentation. */
     private static boolean isIndented(String line) {
-        return line.charAt(0) == ' ' || line.charAt(0) == '\t';
+        return line.charAt(0) == '\t'
+                || (line.charAt(0) == ' ' && !line.startsWith(" INFO ") && !line.startsWith(" WARN "));
     }
 
     private static boolean isCall(String line) {
@@ -110,9 +114,10 @@ public final class Entries {
         }
         int end = 1;
         while (end < Math.min(line.length(), CLASS_CHARS_MAX)
-                && (Character.isJavaIdentifierPart(line.charAt(end)) || line.charAt(end) == '.')) {
+                && (Character.isJavaIdentifierPart(line.charAt(end)) || NAME_MARKS.indexOf(line.charAt(end)) >= 0)) {
             end++;
         }
-        return end == line.length() || line.startsWith(": ", end) ? end : 0;
+        // Node.js writes the code of an error after its class.
+        return end == line.length() || line.startsWith(": ", end) || line.startsWith(" [ERR_", end) ? end : 0;
     }
 }

@@ -10,8 +10,9 @@ import java.util.List;
  * @param separator stands between the columns; a blank for any run of blanks
  * @param columns how many the header has
  * @param closing the last character of the last one, if that is a tag or a dash; else a blank
+ * @param hasTime whether only lines with a time of day have it; the others, such as a banner, are all message
  */
-public record Header(char separator, int columns, char closing) {
+public record Header(char separator, int columns, char closing, boolean hasTime) {
     /** How many lines are needed to learn a header well. */
     public static final int SAMPLE_LINES = 500;
 
@@ -19,6 +20,9 @@ public record Header(char separator, int columns, char closing) {
     private static final int FIELDS_MAX = 8;
     private static final double MOST = 0.95;
     private static final double MOST_FOR_TAGS = 0.75;
+    private static final double MOST_FOR_TIMES = 0.75;
+    /** A time that stands further from the start of a line is part of the message. */
+    private static final int TIME_INDEX_MAX = 128;
     /** The name before the closing character can contain so many blanks. */
     private static final int TAG_BLANKS_MAX = 3;
 
@@ -26,12 +30,36 @@ public record Header(char separator, int columns, char closing) {
 
     private record Cell(Column kind, String text) {}
 
+    private Header(char separator, int columns, char closing) {
+        this(separator, columns, closing, false);
+    }
+
     /** @param sample lines that are not blank */
     public static Header learn(List<String> sample) {
+        List<String> withTime = sample.stream().filter(Header::showsTime).toList();
+        boolean hasTime = withTime.size() > sample.size() * MOST_FOR_TIMES;
+        Header header = ofAll(hasTime ? withTime : sample);
+        return new Header(header.separator, header.columns, header.closing, hasTime);
+    }
+
+    /** Whether hours, minutes and seconds stand near the start. */
+    private static boolean showsTime(String line) {
+        int end = Math.min(line.length() - 3, TIME_INDEX_MAX);
+        for (int i = 1; i < end; i++) {
+            if (line.charAt(i) == ':'
+                    && Character.isDigit(line.charAt(i - 1))
+                    && Character.isDigit(line.charAt(i + 1))
+                    && (line.charAt(i + 2) == ':' || line.charAt(i + 3) == ':')) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static Header ofAll(List<String> sample) {
         for (char separator : new char[] {'|', '\t'}) {
             int[] counts = sample.stream()
-                    .mapToInt(line ->
-                            (int) line.chars().filter(each -> each == separator).count())
+                    .mapToInt(line -> separators(line, separator))
                     .sorted()
                     .toArray();
             int fields = counts.length == 0 ? 0 : counts[counts.length * 3 / 100];
@@ -40,6 +68,13 @@ public record Header(char separator, int columns, char closing) {
             }
         }
         return ofColumns(sample.stream().map(Header::cells).toList());
+    }
+
+    /** How many stand before the last field that can be the message. That is not empty, and not the JSON that zap appends. */
+    private static int separators(String line, char separator) {
+        int count = (int) line.chars().filter(each -> each == separator).count();
+        String last = line.substring(line.lastIndexOf(separator) + 1).strip();
+        return last.isEmpty() || last.startsWith("{") ? count - 1 : count;
     }
 
     private static List<Cell> cells(String line) {
@@ -60,8 +95,8 @@ public record Header(char separator, int columns, char closing) {
         boolean tagged = false;
         for (int index = 0; index < COLUMNS_MAX && index - header.columns <= wordsMax; index++) {
             List<Cell> cells = column(rows, index);
-            // A message has at least one column.
-            if (cells.isEmpty() || cells.size() < most) {
+            // A message has at least one column. That of an access log starts with the request in quotes.
+            if (cells.isEmpty() || cells.size() < most || startsQuote(cells)) {
                 break;
             }
             boolean isTag = !tagged && count(cells, Column.TAG) >= rows.size() * MOST_FOR_TAGS;
@@ -88,6 +123,10 @@ public record Header(char separator, int columns, char closing) {
         return columns > 0 && dashes >= rows.size() * MOST ? new Header(' ', columns + 1, '-') : this;
     }
 
+    private static boolean startsQuote(List<Cell> cells) {
+        return cells.stream().filter(cell -> cell.text().lastIndexOf('"') == 0).count() >= cells.size() * MOST;
+    }
+
     private static boolean isDash(List<Cell> cells) {
         return cells.stream().filter(DASH::equals).count() >= cells.size() * MOST;
     }
@@ -110,6 +149,9 @@ public record Header(char separator, int columns, char closing) {
 
     /** Where the message of a line starts. A line with too few columns is all message. */
     public int messageStart(String line) {
+        if (hasTime && !showsTime(line)) {
+            return 0;
+        }
         int next = 0;
         if (separator != ' ') {
             for (int i = 0; i < columns && (i == 0 || next > 0); i++) {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,12 +21,27 @@ public record Line(String text, boolean mayHaveHeader) {
     private static final List<String> MESSAGE_FIELDS = List.of(
             "@mt", "message", "msg", "MESSAGE", "Message", "@message", "@m", "short_message", "body", "event", WRAPPED);
 
+    /** Without quotes, a message of logfmt is one word before the next key. */
+    private static final Pattern BARE_MESSAGE = Pattern.compile("[^ :]*+( ++[^ =]++=| *+$)");
+
     private static final JsonFactory JSON = new JsonFactory();
 
     /** A line that is neither JSON nor logfmt stays as it is. */
     public static Line of(String raw) {
-        Line line = raw.startsWith("{\"") || raw.startsWith("{ \"") ? ofJson(raw) : ofLogfmt(raw);
+        Line line = ofFields(raw, 0);
         return line == null ? new Line(raw, true) : line;
+    }
+
+    /** The message in the JSON or logfmt that follows the header, as in syslog; null if other text follows it. */
+    public @Nullable String messageInFields(int messageStart) {
+        Line line = messageStart == 0 ? null : ofFields(text, Column.start(text, messageStart));
+        return line == null ? null : line.text();
+    }
+
+    private static @Nullable Line ofFields(String raw, int start) {
+        return raw.startsWith("{\"", start) || raw.startsWith("{ \"", start)
+                ? ofJson(raw.substring(start))
+                : ofLogfmt(raw, start);
     }
 
     /** Where the message starts in the text. */
@@ -50,6 +66,10 @@ public record Line(String text, boolean mayHaveHeader) {
                 }
                 json.skipChildren();
             }
+            if (message == null && json.nextToken() != null) {
+                // The text after the object says more than the names of its fields.
+                return null;
+            }
         } catch (IOException notJson) {
             // A line that was cut keeps the message that it had before the cut.
             return message == null ? null : new Line(message, false);
@@ -64,9 +84,9 @@ public record Line(String text, boolean mayHaveHeader) {
         return of(message.stripTrailing());
     }
 
-    /** Pairs of key=value from the start of the line on. */
-    private static @Nullable Line ofLogfmt(String raw) {
-        for (int key = 0; key < raw.length(); ) {
+    /** Pairs of key=value from the start on. */
+    private static @Nullable Line ofLogfmt(String raw, int start) {
+        for (int key = start; key < raw.length(); ) {
             int equals = key;
             while (equals < raw.length() && raw.charAt(equals) > ' ' && raw.charAt(equals) != '=') {
                 equals++;
@@ -81,7 +101,9 @@ public record Line(String text, boolean mayHaveHeader) {
                 end = Math.min(raw.length(), end + (quoted && raw.charAt(end) == '\\' ? 2 : 1));
             }
             if (raw.startsWith("msg=", key) || raw.startsWith("message=", key)) {
-                return new Line(raw.substring(value, end).replace("\\\"", "\""), false);
+                boolean isWhole = quoted
+                        || BARE_MESSAGE.matcher(raw).region(value, raw.length()).lookingAt();
+                return isWhole ? new Line(raw.substring(value, end).replace("\\\"", "\""), false) : null;
             }
             key = Column.start(raw, end + 1);
         }

@@ -30,7 +30,7 @@ class FileMinerTest {
 
         Traceback (most recent call last):
           File "shop.py", line 5, in <module>
-        shop.Closed
+        shop.take.<locals>.Closed
         """;
     private static final String GO = """
 
@@ -45,6 +45,10 @@ class FileMinerTest {
             at main (/src/shop.js:3:9) {
           code: 'E_SHOP'
         }
+        """;
+    private static final String NODE_WITH_CODE = """
+        TypeError [ERR_INVALID_ARG_TYPE]: The "path" argument must be of type string
+            at main (/src/shop.js:3:9)
         """;
     private static final String RUST = """
         stack backtrace:
@@ -84,7 +88,7 @@ class FileMinerTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {JAVA, PYTHON, GO, NODE, RUST})
+    @ValueSource(strings = {JAVA, PYTHON, GO, NODE, NODE_WITH_CODE, RUST})
     void aStackTraceBelongsToItsEntry(String trace) throws IOException {
         List<String> templates = templates("10:00:00 ERROR order 1 failed\n" + trace + "10:00:01 INFO going on\n");
         assertThat(templates.getLast()).isEqualTo("going on");
@@ -97,6 +101,8 @@ class FileMinerTest {
     void paddedLinesAreEntriesOfTheirOwn() throws IOException {
         assertThat(templates(" 8 disk is full\n 9 going on\n10 the end\n"))
                 .containsExactly("disk is full", "going on", "the end");
+        assertThat(templates("ERROR disk is full\n INFO going on\n\tat Shop.main\n WARN the end\n"))
+                .containsExactly("disk is full", "going on", "going on", "the end");
     }
 
     @Test
@@ -110,6 +116,28 @@ class FileMinerTest {
             10:00:01 WARN order 6 paid
             """)).hasSize(6).containsOnly("order <*> paid");
         assertThat(templates("{\"method\":\"GET\",\"status\":200}")).containsExactly("method=<*> status=<*>");
+    }
+
+    @Test
+    void theMessageIsTakenFromFieldsAfterAHeader() throws IOException {
+        assertThat(templates("""
+            Mar  1 10:00:00 gate dockerd[7]: time="2026-03-01T10:00:00Z" level=info msg="container 1 started"
+            Mar  1 10:00:01 gate dockerd[7]: level=info msg=stopping id=1
+            Mar  1 10:00:02 gate etcd[8]: {"level":"info","msg":"elected leader"}
+            """)).containsExactly("container <*> started", "stopping", "elected leader");
+    }
+
+    @Test
+    void textThatOnlyStartsLikeFieldsStaysWhole() throws IOException {
+        assertThat(templates("""
+            id=1 msg=disk is full
+            type=LOGIN msg=audit(17.5:9): res=success
+            {"id":1} was refused
+            """))
+                .satisfiesExactly(
+                        template -> assertThat(template).endsWith("disk is full"),
+                        template -> assertThat(template).startsWith("type=LOGIN"),
+                        template -> assertThat(template).contains("was refused"));
     }
 
     @Test

@@ -2,9 +2,11 @@ package io.synap.analysis.parse;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class HeaderTest {
@@ -50,8 +52,32 @@ class HeaderTest {
     }
 
     @Test
+    void linesWithoutTheTimeOfTheOthersAreAllMessage() {
+        String start = "2026-03-01 10:00:00 INFO ";
+        List<String> sample = new ArrayList<>(List.of("Out of memory"));
+        MESSAGES.forEach(each -> sample.add(start + each));
+        Header header = Header.learn(sample);
+        assertThat(message(header, start + "disk is full")).isEqualTo("disk is full");
+        assertThat(message(header, "Out of memory")).isEqualTo("Out of memory");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '§',
+            ignoreLeadingAndTrailingWhitespace = false,
+            value = {
+                "10:00:00\tinfo\tcart/add.go:7\t§order paid\t{\"id\": 1}",
+                "10:00:00|Cart|§order paid|",
+                "10.0.0.1 - - [01/Mar/2026:10:00:00 +0000] §\"GET /a HTTP/1.1\" 200 12 \"-\" \"curl/8\""
+            })
+    void fieldsAfterTheMessageDoNotMakeItAHeader(String start, String message) {
+        assertThat(message(Header.learn(List.of(start + message)), start + message))
+                .isEqualTo(message);
+    }
+
+    @Test
     void aLineWithTooFewColumnsIsAllMessage() {
-        assertThat(message(new Header(' ', 3, ' '), "shutting down")).isEqualTo("shutting down");
-        assertThat(message(new Header('|', 3, ' '), "a|b")).isEqualTo("a|b");
+        assertThat(message(new Header(' ', 3, ' ', false), "shutting down")).isEqualTo("shutting down");
+        assertThat(message(new Header('|', 3, ' ', false), "a|b")).isEqualTo("a|b");
     }
 }
