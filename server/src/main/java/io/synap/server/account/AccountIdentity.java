@@ -20,8 +20,13 @@ final class AccountIdentity implements Identity {
      * @param issuer stands for the account in the tokens that the client issues, see {@link TokenIssuer}; empty if it may
      *     issue none
      * @param expiresMillis since 1970; 0 if it does not expire
+     * @param hasChosenName whether it has a token whose issuer chose a name other than its own
      */
-    record Client(String user, String account, String issuer, long expiresMillis) {}
+    record Client(String user, String account, String issuer, long expiresMillis, boolean hasChosenName) {
+        Client(String user, String account, String issuer, long expiresMillis) {
+            this(user, account, issuer, expiresMillis, false);
+        }
+    }
 
     private record Known(Directory directory, @Nullable Rights rights) {}
 
@@ -69,8 +74,11 @@ final class AccountIdentity implements Identity {
 
     @Override
     public Rights rightsAs(String name) {
-        boolean isChosenName = client.issuer().isEmpty() && name.equals(client.user());
-        return isChosenName ? rights().limit() : Identity.super.rightsAs(name);
+        Rights present = present();
+        if (present == null) {
+            return Rights.NONE;
+        }
+        return client.hasChosenName() && name.equals(client.user()) ? present.limit() : Identity.super.rightsAs(name);
     }
 
     @Override

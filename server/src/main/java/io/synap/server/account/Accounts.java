@@ -189,10 +189,15 @@ public final class Accounts implements Authenticator, AutoCloseable {
             return identity(new Client(claims.subject(), "", "", claims.acceptedMillis()), now -> own);
         }
         boolean session = claims.grants().isEmpty();
+        String issuingUser = Issuers.userOf(claims.issuer());
         Client client = session
-                ? new Client(
-                        claims.subject(), Issuers.userOf(claims.issuer()), claims.issuer(), claims.acceptedMillis())
-                : new Client(claims.subject(), "", "", claims.acceptedMillis());
+                ? new Client(claims.subject(), issuingUser, claims.issuer(), claims.acceptedMillis())
+                : new Client(
+                        claims.subject(),
+                        "",
+                        "",
+                        claims.acceptedMillis(),
+                        !claims.subject().equals(issuingUser));
         return identity(client, now -> {
             Rights all = claims.issuer().equals(Issuers.GUEST)
                     ? rightsOfGuests(now)

@@ -14,6 +14,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.server.account.AccountChanges.CreatedKey;
 import io.synap.server.account.AccountChanges.NewKey;
 import io.synap.server.security.Domain;
+import io.synap.server.security.Grant;
 import io.synap.server.security.Identity;
 import io.synap.server.security.Permission;
 import java.nio.charset.StandardCharsets;
@@ -64,6 +65,28 @@ final class TokensTest {
             await(lab.changes.removeKey(TEST, key.key().id()));
             assertThat(visitor.isValid()).isFalse();
         }
+    }
+
+    @Test
+    void aUserNeedsNoPermissionForItsOwnNameInAToken() {
+        try (AccountLab lab = AccountLab.withAdministrator()) {
+            Grant read = grant("stream", "read");
+            lab.user("anna", read);
+            Identity anna = lab.login("anna");
+            Identity own = lab.accounts.bearer(lab.accounts.newToken(anna, HOME, "anna", List.of(read), 60), HOME);
+            Identity other = lab.accounts.bearer(lab.accounts.newToken(anna, HOME, "eve", List.of(read), 60), HOME);
+            assertThat(mayWriteAs(own, "anna")).isTrue();
+            assertThat(mayWriteAs(own, "eve")).isFalse();
+            assertThat(mayWriteAs(other, "eve")).isFalse();
+
+            await(lab.changes.removeUser(TEST, "anna"));
+            assertThat(mayWriteAs(own, "anna")).isFalse();
+            assertThat(mayWriteAs(other, "eve")).isFalse();
+        }
+    }
+
+    private static boolean mayWriteAs(Identity client, String name) {
+        return client.rightsAs(name).allowAny(Domain.STREAM, Permission.WRITE);
     }
 
     @Test
