@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 public final class LeaderCommands {
     /** They carry other commands, which are not known yet, or are about accounts, which the leader knows first. */
     private static final Set<String> OTHERS = Stream.concat(
-                    Stream.of("server.call", "server.connect", "server.acl"),
+                    Stream.of("server.call", "server.connect"),
                     AccountCatalogue.ALL.stream().map(CommandSpec::name))
             .collect(Collectors.toUnmodifiableSet());
 
@@ -24,7 +24,7 @@ public final class LeaderCommands {
      */
     public static boolean isForLeader(Node node, CommandSpec command, AccessControl.Client client) {
         Leadership leadership = node.leadership();
-        if (leadership == null || !node.isBehindLeader() || client.who().isInProcess() || !isAboutData(command)) {
+        if (leadership == null || !passesOn(node, client) || !isAboutData(command)) {
             return false;
         }
         boolean mayBeOlder = client.acceptsOlderData()
@@ -33,6 +33,13 @@ public final class LeaderCommands {
                 && node.role() == Role.REPLICA
                 && leadership.isHeard();
         return !mayBeOlder;
+    }
+
+    /** Whether this node passes on those commands of a client that only the leader can execute. */
+    public static boolean passesOn(Node node, AccessControl.Client client) {
+        return node.leadership() != null
+                && node.isBehindLeader()
+                && !client.who().isInProcess();
     }
 
     private static boolean isAboutData(CommandSpec command) {

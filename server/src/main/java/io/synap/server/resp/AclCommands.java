@@ -2,6 +2,7 @@ package io.synap.server.resp;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.resp.RespArguments;
 import io.synap.server.account.AccountChanges;
 import io.synap.server.account.AccountChanges.Author;
 import io.synap.server.account.Accounts;
@@ -27,6 +28,7 @@ import java.util.stream.Stream;
 final class AclCommands {
     private static final String DEFAULT_USER = "default";
     private static final List<String> CATEGORIES = List.of("all", "read", "write", "admin");
+    private static final List<String> ABOUT_USERS = List.of("USERS", "LIST", "GETUSER", "SETUSER", "DELUSER");
     private static final int BITS_DEFAULT = 256;
     private static final int BITS_MAX = 4096;
     private static final int BITS_OF_DIGIT = 4;
@@ -49,6 +51,13 @@ final class AclCommands {
         acl.add("SETUSER", -3, "Create or change a user.", changing(this::setUser));
         acl.add("DELUSER", -3, "Remove users.", changing(this::removeUsers));
         table.add("ACL", acl);
+    }
+
+    /** Whether it is a subcommand that shows or changes users, which the leader of a cluster knows first. */
+    static boolean isAboutUsers(Command command, RespArguments arguments) {
+        return command.lowerName().equals("acl")
+                && arguments.count() > 1
+                && ABOUT_USERS.stream().anyMatch(name -> arguments.is(1, name));
     }
 
     private static CommandHandler administering(CommandHandler handler) {

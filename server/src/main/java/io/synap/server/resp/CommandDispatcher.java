@@ -78,7 +78,7 @@ final class CommandDispatcher {
                 client.identity().refused(command.lowerName(), client.who().host(), error);
             }
             reply.rewind();
-            if (command != null && isForNextLeader(connection, command, error.code())) {
+            if (command != null && isForNextLeader(connection, command, arguments, error.code())) {
                 endProgress(connection);
                 connection.abort();
                 return false;
@@ -136,7 +136,7 @@ final class CommandDispatcher {
                 || connection.input().progress() != null
                 || !command.accepts(arguments.count())
                 || !client.identity().isValid()
-                || !LeaderCommands.isForLeader(node, command.spec(), client)) {
+                || !needsLeader(client, command, arguments)) {
             return false;
         }
         if (connection.takeLeaderMissing()) {
@@ -158,9 +158,16 @@ final class CommandDispatcher {
      * Whether the leadership has ended while a command began. Its connection would end in a moment anyway, and clients repeat a
      * command after that, but not after an error.
      */
-    private boolean isForNextLeader(RespConnection connection, Command command, ErrorCode refusal) {
+    private boolean isForNextLeader(
+            RespConnection connection, Command command, RespArguments arguments, ErrorCode refusal) {
         return (refusal == ErrorCode.STARTING || refusal == ErrorCode.READ_ONLY)
-                && LeaderCommands.isForLeader(node, command.spec(), connection.client());
+                && needsLeader(connection.client(), command, arguments);
+    }
+
+    private boolean needsLeader(ClientState client, Command command, RespArguments arguments) {
+        return AclCommands.isAboutUsers(command, arguments)
+                ? LeaderCommands.passesOn(node, client)
+                : LeaderCommands.isForLeader(node, command.spec(), client);
     }
 
     /** Whether the client may execute the command with this number of arguments. */

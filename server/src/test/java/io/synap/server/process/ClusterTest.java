@@ -116,6 +116,10 @@ class ClusterTest {
             assertThat(publisher.call("SET", "a", "x".repeat(1_000_000))).isEqualTo("OK");
         }
         try (RespClient administrator = new RespClient(members.get(first).respPort())) {
+            assertThat(administrator.call("ACL", "WHOAMI")).isEqualTo("default");
+            assertThat(String.valueOf(administrator.call("INFO", "server")))
+                    .as("the connection stays with its member")
+                    .contains("tcp_port:" + members.get(first).respPort());
             assertThat(administrator.call("ACL", "DELUSER", "nobody")).isEqualTo(0L);
         }
         try (SynapClient client =
