@@ -16,7 +16,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestReporter;
 
 /**
  * Compares the patterns with the labels of Loghub (https://github.com/logpai/loghub). Its licence is for research, so the
@@ -45,7 +44,7 @@ class AccuracyTest {
     }
 
     @Test
-    void almostAllLinesAreGroupedAsTheirLabelsSay(TestReporter reporter) throws IOException {
+    void almostAllLinesAreGroupedAsTheirLabelsSay() throws IOException {
         assumeTrue(Files.isDirectory(LOGHUB), "the sample logs are absent");
         Map<String, Double> bySet = new TreeMap<>();
         try (Stream<Path> files = Files.walk(LOGHUB)) {
@@ -54,7 +53,7 @@ class AccuracyTest {
                 bySet.put(log.getFileName().toString(), accuracy(log));
             }
         }
-        reporter.publishEntry(bySet.toString());
+        System.out.println("grouping accuracy: " + bySet);
         assertThat(bySet)
                 .isNotEmpty()
                 .allSatisfy((set, accuracy) -> assertThat(accuracy).as(set).isGreaterThan(0.9));
