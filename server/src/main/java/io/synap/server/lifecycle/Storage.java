@@ -91,14 +91,8 @@ final class Storage implements Stored, AutoCloseable {
     /** Recovers the content of the data directory, if persistence is enabled. */
     static Storage open(SynapConfig config, Clock clock) throws IOException {
         PersistenceConfig kept = config.persistence();
-        if (kept.enabled() && !config.cluster().enabled() && Place.isMember(kept.dir())) {
-            throw new IOException(kept.dir()
-                    + " has the data of a cluster's member; start it with cluster.enabled, or copy the data with"
-                    + " './synap backup' and './synap restore' for a server of its own");
-        }
         if (kept.enabled()) {
-            ContainerMemory.ensureRoomForLog(kept.ringBytes(), config.cluster().enabled());
-            NeededLevel.ensureAtMost(FeatureLevel.MAX, new DiskFiles(), kept.dir());
+            ensureUsable(kept, config.cluster().enabled());
         }
         SecureRandom random = new SecureRandom();
         String primary = config.replication().follow().orElse("");
@@ -149,6 +143,16 @@ final class Storage implements Stored, AutoCloseable {
             engine.close();
             throw failed;
         }
+    }
+
+    private static void ensureUsable(PersistenceConfig kept, boolean isMember) throws IOException {
+        if (!isMember && Place.isMember(kept.dir())) {
+            throw new IOException(kept.dir()
+                    + " has the data of a cluster's member; start it with cluster.enabled, or copy the data with"
+                    + " './synap backup' and './synap restore' for a server of its own");
+        }
+        ContainerMemory.ensureRoomForLog(kept.ringBytes(), isMember);
+        NeededLevel.ensureAtMost(FeatureLevel.MAX, new DiskFiles(), kept.dir());
     }
 
     private static void followLevel(Node node, @Nullable Persistence persistence) throws IOException {
