@@ -32,6 +32,8 @@ final class Attendance implements Closeable {
     private volatile boolean seated;
     /** The last that were logged. Confined to the thread that checks. */
     private List<String> strangers = List.of();
+    /** What the last check has found. Confined to the thread that checks. */
+    private boolean wasStopped;
 
     Attendance(Group group, RaftServer server, Seat seat, Office office, Reception reception) {
         this.group = group;
@@ -180,9 +182,11 @@ final class Attendance implements Closeable {
         if (reception.isRemoved()) {
             throw new AgreedState.RemovedException();
         }
-        if (stopped) {
+        // Ratis reports a removal only after it has closed, so the first check can come in between.
+        if (stopped && wasStopped) {
             throw new IOException("this member has stopped to take part in the cluster");
         }
+        wasStopped = stopped;
     }
 
     /** Lets this server continue as a spare if one has taken its place; returns whether that is so. */
