@@ -58,6 +58,7 @@
     <version.logback>1.6.6</version.logback>
     <version.loki4j>2.0.3</version.loki4j>
     <version.loki4j-protobuf>0.0.2_pb4.33.0</version.loki4j-protobuf>
+    <version.lucene>10.6.0</version.lucene>
     <version.lz4>1.13.0</version.lz4>
     <version.micrometer>1.17.2</version.micrometer>
     <version.nats>2.25.1</version.nats>
@@ -253,6 +254,11 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${version.picocli}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.lucene</groupId>
+        <artifactId>lucene-core</artifactId>
+        <version>${version.lucene}</version>
       </dependency>
       <dependency>
         <groupId>at.yawk.lz4</groupId>

@@ -132,12 +132,16 @@ public final class Listing<T> {
 
     /** Makes it a command that answers a list, and that takes each field as a filter for equality. */
     public LogCommand declare(LogCommand command) {
+        return declareFilters(command).listing();
+    }
+
+    /** Makes it a command that takes {@code search} and the filters on these fields, and answers something other than a list. */
+    public LogCommand declareFilters(LogCommand command) {
         String taken = " " + command.takes().replace("?", "");
-        return command.takes(fields.keySet().stream()
-                        .filter(name -> !taken.contains(" " + name + ":"))
-                        .map(name -> " " + name + "?:any")
-                        .collect(Collectors.joining("", command.takes(), "")))
-                .listing();
+        return command.filtering(fields.keySet().stream()
+                .filter(name -> !taken.contains(" " + name + ":"))
+                .map(name -> name + "?:any ")
+                .collect(Collectors.joining("", "", "search?:string")));
     }
 
     /** The rows that pass {@code search} and all filters among these arguments. Other arguments are ignored. Thread-safe. */

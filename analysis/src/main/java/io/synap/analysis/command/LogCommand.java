@@ -61,10 +61,15 @@ public record LogCommand(
 
     /** It answers a list, and takes the arguments of all lists beside those so far. */
     public LogCommand listing() {
-        String all = takes + " search?:string order_by?:string order?:string limit?:integer offset?:integer"
-                + " cursor?:string";
+        String all = takes + " order_by?:string order?:string limit?:integer offset?:integer" + " cursor?:string";
         return new LogCommand(
                 name, right, summary, routes, all.strip(), "data:array error:any metadata:object", true, body, status);
+    }
+
+    /** It also takes these arguments, and any of the form {@code field__operator}. */
+    public LogCommand filtering(String fields) {
+        return new LogCommand(
+                name, right, summary, routes, (takes + " " + fields).strip(), answers, true, body, status);
     }
 
     public LogCommand reading(Body kind) {

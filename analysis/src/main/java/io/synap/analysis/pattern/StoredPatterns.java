@@ -68,8 +68,31 @@ public final class StoredPatterns {
 
     /** All patterns. One that changes during the reading can appear again later, and then that form counts. */
     public Stream<PatternSummary> summaries() {
+        return summaries(stored.get().map(StoredPattern::readHead));
+    }
+
+    /** Keeps all patterns on the heap, without their statistics. */
+    public KnownPatterns known() {
+        Map<String, StoredPattern.Head> heads = new HashMap<>();
+        stored.get().map(StoredPattern::readHead).forEach(head -> heads.put(head.id(), head));
+        Map<String, String> successors = new HashMap<>();
+        for (StoredPattern.Head head : heads.values()) {
+            String id = head.editsOrNone().inMerge() ? head.editsOrNone().mergedInto() : head.id();
+            head.formerIds().stream()
+                    .filter(former -> !heads.containsKey(former))
+                    .forEach(former -> successors.put(former, id));
+            if (!id.equals(head.id())) {
+                successors.put(head.id(), id);
+            }
+        }
+        return new KnownPatterns(
+                summaries(heads.values().stream()).collect(Collectors.toMap(PatternSummary::id, each -> each)),
+                successors);
+    }
+
+    private static Stream<PatternSummary> summaries(Stream<StoredPattern.Head> heads) {
         Map<String, StoredPattern.Head> parts = new HashMap<>();
-        Stream<PatternSummary> plain = stored.get().map(StoredPattern::readHead).mapMulti((head, out) -> {
+        Stream<PatternSummary> plain = heads.mapMulti((head, out) -> {
             if (parts.compute(head.id(), (id, before) -> head.editsOrNone().inMerge() ? head : null) == null) {
                 out.accept(PatternSummary.of(List.of(head)));
             }

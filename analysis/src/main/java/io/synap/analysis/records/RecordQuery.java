@@ -57,6 +57,10 @@ public final class RecordQuery {
             return entry().timeNanos() == 0 ? receivedMillis : Math.floorDiv(entry().timeNanos(), 1_000_000);
         }
 
+        public Found withPattern(String id) {
+            return id.equals(patternId) ? this : new Found(project, batch, index, receivedMillis, source, id, stored);
+        }
+
         private String attribute(String name) {
             return name.equals(LogRecord.TEMPLATE)
                     ? stored.template()
@@ -146,7 +150,7 @@ public final class RecordQuery {
 
     /** Makes it a command that takes the filters on records, {@code from}, {@code to} and the arguments of lists. */
     public static LogCommand declare(LogCommand command) {
-        return FIELDS.declare(command.takes(command.takes() + " from?:any to?:any"));
+        return Selection.declare(command).listing();
     }
 
     /** Checks the filters without waiting. */

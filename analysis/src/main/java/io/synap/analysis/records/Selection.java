@@ -1,0 +1,76 @@
+package io.synap.analysis.records;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.pattern.KnownPatterns;
+import io.synap.analysis.pattern.StoredPatterns;
+import io.synap.analysis.records.RecordQuery.Found;
+import io.synap.analysis.store.LogStore;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.room.From;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.function.Consumer;
+
+/** The records of a project that pass some filters, for calculations over all of them. Confined to one thread, which may wait. */
+public final class Selection {
+    /** Is told how far a reading has come, and can end it. */
+    public interface Progress {
+        /** @param share from 0 to 1 */
+        boolean goesOn(double share);
+
+        /** Ends a reading after this time, counted from this call. */
+        static Progress within(Duration time) {
+            long deadline = System.nanoTime() + time.toNanos();
+            return share -> System.nanoTime() - deadline < 0;
+        }
+    }
+
+    private final ProjectRooms rooms;
+    private final RecordQuery query;
+    private final KnownPatterns patterns;
+
+    /**
+     * @param arguments the filters on records; other arguments are ignored
+     * @throws SynapException PROJECT_NOT_FOUND, INVALID_ARGUMENT
+     */
+    public Selection(LogStore store, String project, ObjectNode arguments) {
+        rooms = store.rooms(project);
+        query = new RecordQuery(store, project, arguments);
+        patterns = new StoredPatterns(rooms).known();
+    }
+
+    /** Makes it a command that takes {@code from}, {@code to}, {@code search} and the filters on records. */
+    public static LogCommand declare(LogCommand command) {
+        return RecordQuery.FIELDS.declareFilters(command.takes(command.takes() + " from?:any to?:any"));
+    }
+
+    public KnownPatterns patterns() {
+        return patterns;
+    }
+
+    /**
+     * Reads the records in the order of their receipt, which need not be that of their times. Each has the present id of its
+     * pattern. Records that arrive meanwhile are left out.
+     *
+     * @return false if {@code progress} has ended the reading
+     */
+    public boolean forEach(Consumer<Found> reader, Progress progress) {
+        RoomInfo room = rooms.rooms().info(rooms.records());
+        double offsets = room.nextOffset() - room.firstOffset();
+        Iterator<RoomEvent<byte[]>> events = rooms.events(rooms.records(), From.first())
+                .takeWhile(event -> event.offset() < room.nextOffset())
+                .iterator();
+        while (events.hasNext()) {
+            RoomEvent<byte[]> event = events.next();
+            if (!progress.goesOn((event.offset() - room.firstOffset()) / offsets)) {
+                return false;
+            }
+            query.matching(event).forEach(each -> reader.accept(each.withPattern(patterns.idOf(each.patternId()))));
+        }
+        return true;
+    }
+}
