@@ -75,7 +75,11 @@ final class LogFollowerTest {
                 }
             }
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
-            follower = drain(node, follower, Integer.MAX_VALUE, appended, read);
+            // Segments are deleted after a snapshot has ended, so that can still overtake the follower.
+            for (LogFollower before = null; !follower.equals(before); ) {
+                before = follower;
+                follower = drain(node, follower, Integer.MAX_VALUE, appended, read);
+            }
             assertThat(inOrderOf(read)).isEqualTo(inOrderOf(appended));
             follower.close();
         }
