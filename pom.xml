@@ -70,6 +70,7 @@
     <version.picocli>4.7.7</version.picocli>
     <version.protobuf>4.36.2</version.protobuf>
     <version.ratis>3.3.0</version.ratis>
+    <version.re2j>1.8</version.re2j>
     <version.slf4j>2.0.17</version.slf4j>
     <version.swagger-ui>5.35.1</version.swagger-ui>
     <version.teavm>0.16.0</version.teavm>
@@ -254,6 +255,11 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${version.picocli}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.re2j</groupId>
+        <artifactId>re2j</artifactId>
+        <version>${version.re2j}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.lucene</groupId>
