@@ -31,7 +31,7 @@ public final class Intake {
 
     public static final int ATTRIBUTES_MAX = 128;
 
-    private static final int STREAM_CHARS_MAX = 512;
+    private static final int STREAM_CHARS_MAX = 1024;
     /** One command appends them. */
     private static final int BATCHES_MAX = 1000;
 

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -55,6 +56,21 @@ public final class RecordQuery {
         /** The time of receipt, if the entry has no time. */
         public long timeMillis() {
             return entry().timeNanos() == 0 ? receivedMillis : Math.floorDiv(entry().timeNanos(), 1_000_000);
+        }
+
+        /** An entry without a time has that of its receipt, and its index as nanoseconds, which keeps the order. */
+        public long timeNanos() {
+            return entry().timeNanos() == 0 ? receivedMillis * 1_000_000 + index : entry().timeNanos();
+        }
+
+        /** The labels of its stream, as Loki has them: few, and always {@code service_name}. Unmodifiable. */
+        public SortedMap<String, String> labels() {
+            return stored.sent().labelsOf(entry(), source);
+        }
+
+        /** Its structured metadata, as Loki has it, with {@code detected_level}. */
+        public SortedMap<String, String> metadata() {
+            return stored.sent().metadataOf(entry(), labels());
         }
 
         public Found withPattern(String id) {

@@ -5,8 +5,10 @@ import static io.synap.analysis.shipper.Texts.malformed;
 import io.synap.analysis.command.Reply;
 import io.synap.analysis.command.Request;
 import io.synap.analysis.parse.Received;
+import io.synap.analysis.store.StreamLabels;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -20,11 +22,15 @@ final class Loki implements Protocol {
     /** The lines with one set of labels. */
     private record Stream(String id, Attributes labels) {
         Stream(Attributes labels) {
-            this(labels.fingerprint(), labels);
+            this(StreamLabels.stream(labels.fingerprint(), labels.map(), labels.map()), labels);
         }
 
         Received line(String text, long timeNanos, Attributes metadata) {
-            return Texts.line(text, id, timeNanos, metadata.over(labels), false);
+            boolean hidesLabel =
+                    !Collections.disjoint(labels.map().keySet(), metadata.map().keySet());
+            Map<String, String> all = metadata.over(labels);
+            String stream = hidesLabel ? StreamLabels.stream(labels.fingerprint(), labels.map(), all) : id;
+            return Texts.line(text, stream, timeNanos, all, false);
         }
     }
 

@@ -6,13 +6,16 @@ import io.synap.analysis.command.Reply;
 import io.synap.analysis.command.Request;
 import io.synap.analysis.parse.Received;
 import io.synap.analysis.store.Json;
+import io.synap.analysis.store.StreamLabels;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 
 /** The logs of OTLP/HTTP, in protobuf and JSON. An answer has the form of its request. Stateless. */
 final class Otlp implements Protocol {
@@ -31,6 +34,27 @@ final class Otlp implements Protocol {
             "container.name",
             "log.file.path",
             "log.file.name");
+
+    /** The attributes of a resource that become labels of the stream, as in Loki. */
+    private static final Set<String> LABELS = Set.of(
+            "service.name",
+            "service.namespace",
+            "service.instance.id",
+            "deployment.environment",
+            "deployment.environment.name",
+            "cloud.region",
+            "cloud.availability_zone",
+            "k8s.cluster.name",
+            "k8s.namespace.name",
+            "k8s.pod.name",
+            "k8s.container.name",
+            "container.name",
+            "k8s.replicaset.name",
+            "k8s.deployment.name",
+            "k8s.statefulset.name",
+            "k8s.daemonset.name",
+            "k8s.cronjob.name",
+            "k8s.job.name");
 
     @Override
     public String name() {
@@ -122,9 +146,11 @@ final class Otlp implements Protocol {
         all.putAll(own);
         all.putAll(scope);
         all.putAll(resource);
+        Map<String, String> labels = new HashMap<>(resource.map());
+        labels.keySet().retainAll(LABELS);
         return Texts.line(
                 body.isEmpty() ? all.get("event.name") : body,
-                all.fingerprint(STREAM),
+                StreamLabels.stream(all.fingerprint(STREAM), labels, all.map()),
                 timeNanos == 0 ? observedNanos : timeNanos,
                 all.map(),
                 whole);

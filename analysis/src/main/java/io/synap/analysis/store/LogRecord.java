@@ -5,11 +5,13 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.synap.analysis.parse.Entry;
 import io.synap.analysis.parse.Level;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 
 /**
  * An entry with its pattern. An event in the records of a project has those of one {@link Batch}. Immutable.
@@ -17,23 +19,37 @@ import java.util.Objects;
  * @param patternId empty if it has no pattern
  * @param template as it was when the entry was mined
  */
-public record LogRecord(Entry entry, String patternId, String template) {
+public record LogRecord(Entry entry, String patternId, String template, StreamLabels sent) {
     /** The type of the event. */
     public static final String TYPE = "records";
 
     /** The attribute with the template, as in OpenTelemetry. */
     public static final String TEMPLATE = "log.record.template";
 
-    /** The data of an event. */
+    /** A record whose protocol has no labels. */
+    public LogRecord(Entry entry, String patternId, String template) {
+        this(entry, patternId, template, StreamLabels.NONE);
+    }
+
+    /** The data of an event. A record has labels and metadata only where they differ from those of the one before it. */
     public static byte[] encode(List<LogRecord> records) {
-        return JsonLines.write(records, LogRecord::write);
+        StreamLabels[] before = {StreamLabels.NONE};
+        return JsonLines.write(records, (record, json) -> {
+            record.write(json, before[0]);
+            before[0] = record.sent;
+        });
     }
 
     public static List<LogRecord> decode(byte[] data) {
-        return JsonLines.read(data, LogRecord::read);
+        StreamLabels[] before = {StreamLabels.NONE};
+        return JsonLines.read(data, json -> {
+            LogRecord record = read(json, before[0]);
+            before[0] = record.sent;
+            return record;
+        });
     }
 
-    private void write(LineWriter json) {
+    private void write(LineWriter json, StreamLabels before) {
         json.raw("{\"body\":").text(entry.body());
         if (entry.timeNanos() != 0) {
             json.raw(",\"time_ns\":").number(entry.timeNanos());
@@ -55,6 +71,12 @@ public record LogRecord(Entry entry, String patternId, String template) {
             json.raw(",\"continuation\":true");
         }
         json.textIfAny(",\"pattern_id\":", patternId);
+        if (!sent.labels().equals(before.labels())) {
+            json.raw(",\"labels\":{").members(sent.labels()).raw("}");
+        }
+        if (!sent.metadata().equals(before.metadata())) {
+            json.raw(",\"metadata\":{").members(sent.metadata()).raw("}");
+        }
         json.raw(",\"attributes\":{").members(entry.fields());
         // The last one of a name counts, and a sender can have its own template.
         json.raw(entry.fields().isEmpty() ? "\"" + TEMPLATE + "\":" : ",\"" + TEMPLATE + "\":")
@@ -62,7 +84,8 @@ public record LogRecord(Entry entry, String patternId, String template) {
                 .raw("}}");
     }
 
-    private static LogRecord read(JsonParser json) throws IOException {
+    private static LogRecord read(JsonParser json, StreamLabels before) throws IOException {
+        StreamLabels sent = before;
         Map<String, String> texts = new HashMap<>();
         Map<String, String> fields = new HashMap<>();
         long timeNanos = 0;
@@ -76,6 +99,11 @@ public record LogRecord(Entry entry, String patternId, String template) {
                 case "message_start" -> messageStart = json.getIntValue();
                 case "lines" -> lines = json.getIntValue();
                 case "attributes" -> fields = JsonLines.readMembers(json);
+                case "labels" ->
+                    sent = new StreamLabels(
+                            Collections.unmodifiableSortedMap(new TreeMap<>(JsonLines.readMembers(json))),
+                            sent.metadata());
+                case "metadata" -> sent = new StreamLabels(sent.labels(), JsonLines.readMembers(json));
                 default -> texts.put(name, json.skipChildren().getText());
             }
         }
@@ -94,6 +122,6 @@ public record LogRecord(Entry entry, String patternId, String template) {
                 texts.getOrDefault("format", Entry.UNPARSED),
                 lines,
                 texts.containsKey("continuation"));
-        return new LogRecord(entry, texts.getOrDefault("pattern_id", ""), template);
+        return new LogRecord(entry, texts.getOrDefault("pattern_id", ""), template, sent);
     }
 }

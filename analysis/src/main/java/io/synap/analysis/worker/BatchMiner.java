@@ -9,6 +9,7 @@ import io.synap.analysis.store.Batch;
 import io.synap.analysis.store.LogCounters;
 import io.synap.analysis.store.LogRecord;
 import io.synap.analysis.store.Problem;
+import io.synap.analysis.store.StreamLabels;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,28 +65,32 @@ final class BatchMiner {
             entries = source.parse(lines, batch.zone(), receivedMillis);
         } catch (RuntimeException | StackOverflowError failure) {
             if (lines.size() == 1) {
-                failed(Entry.unparsed(lines.getFirst().text()), failure);
+                Entry whole = Entry.unparsed(lines.getFirst().text());
+                failed(whole, StreamLabels.of(lines.getFirst(), whole), failure);
             } else {
                 mine(lines.subList(0, lines.size() / 2));
                 mine(lines.subList(lines.size() / 2, lines.size()));
             }
             return;
         }
+        int first = 0;
         for (Entry each : entries) {
+            StreamLabels sent = StreamLabels.of(lines.get(first), each);
+            first += each.lines();
             if (each.continuation()) {
-                records.add(new LogRecord(each, "", ""));
+                records.add(new LogRecord(each, "", "", sent));
             } else {
-                mine(each);
+                mine(each, sent);
             }
         }
     }
 
-    private void mine(Entry entry) {
+    private void mine(Entry entry, StreamLabels sent) {
         try {
             PatternBook.Mined pattern = add(patterns, "", entry, receivedMillis);
-            records.add(new LogRecord(entry, pattern.id(), pattern.template()));
+            records.add(new LogRecord(entry, pattern.id(), pattern.template(), sent));
         } catch (RuntimeException | StackOverflowError failure) {
-            failed(entry, failure);
+            failed(entry, sent, failure);
             return;
         }
         tally.entries++;
@@ -99,11 +104,11 @@ final class BatchMiner {
         }
     }
 
-    private void failed(Entry entry, Throwable failure) {
+    private void failed(Entry entry, StreamLabels sent, Throwable failure) {
         if (!tally.problems.containsKey(Problem.FAILED.text())) {
             LOG.warn("a line of the source {} is kept without a pattern", batch.source(), failure);
         }
-        records.add(new LogRecord(entry, "", ""));
+        records.add(new LogRecord(entry, "", "", sent));
         count(Problem.FAILED, entry.lines());
     }
 
