@@ -30,7 +30,7 @@ test('an edit keeps line ends and the time to live, and reports a concurrent cha
   await field.fill(`${await field.inputValue()}\nthree`);
   await api.kv.set(MARKUP, MARKUP, { keepTtl: true });
   await button(dialog, 'Save').click();
-  await shows(dialog, 'somebody has changed the key');
+  await shows(dialog, 'another client has changed the key');
   await shows(dialog.getByRole('group', { name: 'The present value' }), MARKUP);
   expect(await api.kv.get(MARKUP)).toBe(MARKUP);
 

@@ -190,7 +190,7 @@ class Link:
             expected = isinstance(failure, OSError | http.client.HTTPException | SynapError)
             log.log(logging.WARNING if first else logging.DEBUG, "%s", self._reason, exc_info=not expected)
             if isinstance(failure, InvalidRequestError):
-                # Waiting does not mend a wrong password. Subscriptions stay, because a later token can be valid.
+                # Waiting does not fix a wrong password. Subscriptions stay, because a later token can be valid.
                 with self.lock:
                     self._fail_all(failure)
             return None

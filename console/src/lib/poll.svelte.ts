@@ -9,7 +9,7 @@ export class Poll<T> {
   #again = async () => {};
 
   /**
-   * Create it while a component starts. It starts anew when state changes that `load` reads before its first `await`.
+   * Create it while a component starts. It starts again when state changes that `load` reads before its first `await`.
    * It pauses while the tab is hidden, and stops when a permission is missing: each refusal is in the audit log.
    *
    * @param pauseMs after each answer; with Infinity it asks again only after an error

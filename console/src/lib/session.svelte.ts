@@ -68,7 +68,7 @@ export function isForbidden(error: unknown): boolean {
   return error instanceof SynapError && (error.status === 403 || error.code === 'NO_PERMISSION');
 }
 
-/** The client of the user who has signed in. An effect that calls this runs again after the next sign-in. */
+/** The client of the signed-in user. An effect that calls this runs again after the next sign-in. */
 export function synap(): Synap {
   return session.client;
 }

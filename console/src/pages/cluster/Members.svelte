@@ -59,7 +59,7 @@
   <p class="banner bad" role="alert">
     The cluster has no majority, so reads and writes fail. It needs {majority} of its {voters.length} voters. Start {silent.join(
       ' or ',
-    )}, or mend the network between the members.
+    )}, or repair the network between the members.
   </p>
 {:else if !status.leader}
   <p class="banner bad" role="alert">

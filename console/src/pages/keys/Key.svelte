@@ -32,7 +32,9 @@
       conflict = await read(key);
       version = conflict?.version;
       if (conflict) poll.value = conflict;
-      throw new Error(`Nothing was saved: ${conflict ? 'somebody has changed the key' : 'the key no longer exists'}.`);
+      throw new Error(
+        `Nothing was saved: ${conflict ? 'another client has changed the key' : 'the key no longer exists'}.`,
+      );
     }
     await poll.refresh();
     return 'The value is saved.';

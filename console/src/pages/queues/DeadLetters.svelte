@@ -42,7 +42,7 @@
 {#if halted}
   <p class="banner bad">
     The last redrive has stopped by itself: {count(died_again)} of its {plural(redriven, 'message')} became dead letters again.
-    Mend the cause before the next one.
+    Fix the cause before the next one.
   </p>
 {:else if active}
   <div class="banner row">

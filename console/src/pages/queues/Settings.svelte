@@ -7,7 +7,7 @@
     $props();
 
   const OVERFLOW = { reject: 'Refuse new messages', drop_oldest: 'Make the oldest messages dead letters' };
-  /** Only these are sent, so a change that somebody else makes to another setting stays. */
+  /** Only these are sent, so a change that another user makes to another setting stays. */
   let edited = $state<Record<string, number | string | undefined>>({});
 
   const shown = (name: string) => (name in edited ? edited[name] : String(settings[name]));

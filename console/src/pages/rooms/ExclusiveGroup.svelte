@@ -51,7 +51,7 @@
   {#if stats.value}
     <span class="badge muted">exclusive group</span>
     <Action label="Reset offsets" danger run={reset}>
-      <p>The group {group} loses its committed offsets, and its members get their partitions anew.</p>
+      <p>The group {group} loses its committed offsets, and its members are assigned their partitions again.</p>
       <Field name="target" label="Move all offsets to" options={TARGETS} bind:value={to} />
     </Action>
     <Delete what="the group {group}" along="its offsets" command="group.delete" args={{ group }} then={back.href} />

@@ -43,7 +43,8 @@ final class PlainWords {
         List<Finding> findings = new ArrayList<>();
         for (Path file : project.texts()) {
             String place = project.place(file);
-            boolean read = place.matches(".*\\.(java|md|yml)|synap") && !place.endsWith("/PlainWords.java");
+            boolean read =
+                    place.matches(".*\\.(java|md|yml|ts|svelte|py)|synap") && !place.endsWith("/PlainWords.java");
             int number = 0;
             for (String line : read ? Files.readAllLines(file, StandardCharsets.UTF_8) : List.<String>of()) {
                 number++;

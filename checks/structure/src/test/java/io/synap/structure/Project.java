@@ -52,10 +52,11 @@ final class Project {
     /** Files that people write: sources, scripts, build files, documents. */
     List<Path> texts() {
         return files.stream()
-                .filter(file -> file.getFileName()
-                        .toString()
-                        .matches(
-                                ".*\\.(java|md|xml|yml|yaml|json|properties|proto|ts|svelte|sh|txt)|[a-z]+|Dockerfile"))
+                .filter(
+                        file -> file.getFileName()
+                                .toString()
+                                .matches(
+                                        ".*\\.(java|md|xml|yml|yaml|json|properties|proto|ts|svelte|py|sh|txt)|[a-z]+|Dockerfile"))
                 .toList();
     }
 
