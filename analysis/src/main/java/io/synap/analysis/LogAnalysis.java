@@ -2,6 +2,7 @@ package io.synap.analysis;
 
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.meaning.PatternSearch;
 import io.synap.analysis.patterncommand.PatternCommands;
 import io.synap.analysis.project.ProjectCommands;
 import io.synap.analysis.records.RecordCommands;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class LogAnalysis implements AutoCloseable {
     private final LogStore store;
     private final Sources sources;
+    private final PatternSearch meaning;
     private final Map<LogCommand, Handler> handlers = new HashMap<>();
     private volatile @Nullable Worker worker;
 
@@ -35,6 +37,7 @@ public final class LogAnalysis implements AutoCloseable {
     public LogAnalysis(SynapClient client, LogSettings settings, Network network, LogCounters counters, Clock clock) {
         store = new LogStore(client, new Catalogue(client), settings, counters, clock);
         sources = new Sources(store, network);
+        meaning = new PatternSearch(store);
         handlers.putAll(new SourceCommands(store, sources).handlers());
         FileCommands files = new FileCommands(store, () -> worker != null);
         handlers.putAll(files.handlers());
@@ -85,5 +88,6 @@ public final class LogAnalysis implements AutoCloseable {
     @Override
     public void close() {
         stop();
+        meaning.close();
     }
 }

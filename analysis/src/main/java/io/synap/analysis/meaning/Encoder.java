@@ -1,0 +1,24 @@
+package io.synap.analysis.meaning;
+
+/**
+ * Makes vectors of texts, so that texts of similar meaning have similar vectors. Thread-safe.
+ *
+ * <p>A jar in the model's folder can provide one as a service; see {@link java.util.ServiceLoader}.
+ */
+public interface Encoder extends AutoCloseable {
+    /** As answers show it. */
+    String name();
+
+    /** The vector of a text, in a form that only this encoder reads. */
+    byte[] encode(String text);
+
+    /** The cosine of two of its vectors. */
+    double similarity(byte[] one, byte[] other);
+
+    /** Texts that are less similar have nothing in common. */
+    double similarityMin();
+
+    /** It waits for running calls. Later calls can fail. */
+    @Override
+    default void close() {}
+}

@@ -1,0 +1,121 @@
+package io.synap.analysis.meaning;
+
+import io.synap.analysis.pattern.PatternSummary;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ranks patterns for one question by BM25 and by similarity, and fuses the two ranks. It sees each pattern once and keeps only
+ * the best. Confined to one thread.
+ */
+final class Ranking {
+    /** @param counts how often it has each term of the question */
+    @SuppressWarnings("ArrayRecordComponent") // It is never compared.
+    private record Candidate(PatternSummary pattern, int[] counts, int terms, double similarity) {}
+
+    /** Of each of the two rankings. */
+    static final int RANKS_MAX = 200;
+
+    /** The usual constants of BM25. */
+    private static final double K1 = 1.2;
+
+    private static final double B = 0.75;
+
+    /** With the usual 60, a pattern that is 50th in both rankings beats the first of one, which may share no word with the question. */
+    private static final int FUSION_OFFSET = 2;
+
+    private final Map<String, Integer> asked = new HashMap<>();
+    private final long[] patternsWithTerm;
+    private final Map<String, Candidate> candidates = new HashMap<>();
+    private long patterns;
+    private long terms;
+
+    Ranking(String question) {
+        Vocabulary.ENGLISH.terms(question).forEach(term -> asked.putIfAbsent(term, asked.size()));
+        patternsWithTerm = new long[asked.size()];
+    }
+
+    /** @param similarity 0 if it has no vector, or nothing in common with the question */
+    void add(PatternSummary pattern, String text, double similarity) {
+        List<String> own = Vocabulary.ENGLISH.terms(text);
+        int[] counts = new int[asked.size()];
+        for (String term : own) {
+            Integer index = asked.get(term);
+            if (index != null && counts[index]++ == 0) {
+                patternsWithTerm[index]++;
+            }
+        }
+        patterns++;
+        terms += own.size();
+        candidates.put(pattern.id(), new Candidate(pattern, counts, own.size(), similarity));
+        if (candidates.size() > 10 * RANKS_MAX) {
+            // The weights of the terms are those of the patterns so far, which is a sample of thousands.
+            List<Candidate> kept = new ArrayList<>(best(this::bm25));
+            kept.addAll(best(Candidate::similarity));
+            candidates.clear();
+            kept.forEach(each -> candidates.put(each.pattern().id(), each));
+        }
+    }
+
+    List<PatternSearch.Match> matches(int limit) {
+        Map<String, Integer> byWords = ranks(this::bm25);
+        Map<String, Integer> byMeaning = ranks(Candidate::similarity);
+        return candidates.values().stream()
+                .map(each -> {
+                    Integer words = byWords.get(each.pattern().id());
+                    Integer meaning = byMeaning.get(each.pattern().id());
+                    return new PatternSearch.Match(
+                            each.pattern(), share(words) + share(meaning), words, meaning, each.similarity());
+                })
+                .filter(each -> each.score() > 0)
+                .sorted(Comparator.comparingDouble(PatternSearch.Match::score)
+                        .thenComparingDouble(PatternSearch.Match::similarity)
+                        .reversed()
+                        .thenComparing(PatternSearch.Match::id))
+                .limit(limit)
+                .toList();
+    }
+
+    /** One half for the first. */
+    private static double share(@Nullable Integer rank) {
+        return rank == null ? 0 : 0.5 * (FUSION_OFFSET + 1) / (FUSION_OFFSET + rank);
+    }
+
+    private Map<String, Integer> ranks(ToDoubleFunction<Candidate> score) {
+        Map<String, Integer> ranks = new HashMap<>();
+        best(score).forEach(each -> ranks.put(each.pattern().id(), ranks.size() + 1));
+        return ranks;
+    }
+
+    /** Of equal ones, the more frequent comes first. */
+    private List<Candidate> best(ToDoubleFunction<Candidate> score) {
+        record Scored(Candidate candidate, double score) {}
+        return candidates.values().stream()
+                .map(each -> new Scored(each, score.applyAsDouble(each)))
+                .filter(each -> each.score() > 0)
+                .sorted(Comparator.comparingDouble(Scored::score)
+                        .thenComparingLong(each -> each.candidate().pattern().count())
+                        .thenComparing(each -> each.candidate().pattern().id())
+                        .reversed())
+                .limit(RANKS_MAX)
+                .map(Scored::candidate)
+                .toList();
+    }
+
+    private double bm25(Candidate candidate) {
+        double sum = 0;
+        for (int i = 0; i < patternsWithTerm.length; i++) {
+            int count = candidate.counts()[i];
+            if (count > 0) {
+                double rarity = Math.log(1 + (patterns - patternsWithTerm[i] + 0.5) / (patternsWithTerm[i] + 0.5));
+                sum += rarity * count / (count + K1 * (1 - B + B * candidate.terms() * patterns / terms));
+            }
+        }
+        return sum;
+    }
+}
