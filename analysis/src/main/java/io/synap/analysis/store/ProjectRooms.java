@@ -85,6 +85,11 @@ public final class ProjectRooms {
         return PREFIX + "state:" + project;
     }
 
+    /** A further room, of a project that has rules or corrections for the classes of its patterns. */
+    public String classes() {
+        return PREFIX + "classes:" + project;
+    }
+
     /** Creates the rooms, or changes how many records are kept; 0 is no limit. */
     public void create(Duration age, long bytes) {
         rooms.getOrCreate(state(), RoomSettings.unchanged().compactByKey(true));
@@ -106,7 +111,7 @@ public final class ProjectRooms {
 
     /** Deletes those rooms that exist. */
     public void delete() {
-        for (String room : List.of(input(), records(), state())) {
+        for (String room : List.of(input(), records(), state(), classes())) {
             unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(room));
         }
     }

@@ -1,0 +1,183 @@
+package io.synap.analysis.classify;
+
+import io.synap.analysis.classify.Classification.Evidence;
+import io.synap.analysis.parse.Level;
+import io.synap.analysis.store.LogStore;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Classifies patterns by the rules and the corrections that a project had at one moment. Immutable, thread-safe. */
+public final class Classifier {
+    /** A rule of this weight names a cause, so its words report a failure also at the level info or without a level. */
+    private static final int CAUSE_WEIGHT = 7;
+
+    private static final double CORRECTION_WEIGHT = 100;
+    /** Of a correction for a template with the same words. */
+    private static final double SIMILAR_WEIGHT = 24;
+    /** "opened" and "failed" can be the only difference, so only a close template decides whether there is an error at all. */
+    private static final double CLOSE_SIMILARITY = 0.75;
+    /** Counts against every category, so that weak evidence gives a low confidence. */
+    private static final double DOUBT = 2;
+
+    private static final int EVIDENCE_MAX = 8;
+    private static final int MATCHED_CHARS_MAX = 200;
+
+    private final RuleSet rules;
+    private final Corrections corrections;
+
+    Classifier(List<Rule> own, List<Correction> corrections) {
+        this.rules = RuleSet.with(own);
+        this.corrections = new Corrections(corrections);
+    }
+
+    /**
+     * Reads the rules and the corrections of a project. Use the result for many patterns.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND
+     */
+    public static Classifier of(LogStore store, String project) {
+        return of(new ClassRoom(store, project).read());
+    }
+
+    static Classifier of(ClassRoom.Content content) {
+        return new Classifier(RuleFile.read(content.rules()), content.corrections());
+    }
+
+    Corrections corrections() {
+        return corrections;
+    }
+
+    /**
+     * Classifies a pattern. It finds the pattern's own correction by the template.
+     *
+     * @param level the most severe one of its entries
+     * @param example a whole entry with its stack trace; may be empty
+     */
+    public Classification classify(String template, String level, String example) {
+        return classify(List.of(), template, level, example);
+    }
+
+    /** @param ids of the pattern, the present one first; they find its correction also after its template has changed */
+    public Classification classify(List<String> ids, String template, String level, String example) {
+        Level parsed = Level.of(level);
+        List<Passage> passages = Passage.of(template, example);
+        List<Evidence> evidence = new ArrayList<>();
+        boolean isError = parsed.compareTo(Level.WARN) >= 0;
+        List<Correction> own = corrections.of(ids, template);
+        if (!own.isEmpty()) {
+            evidence.add(evidence("correction:", own.getFirst(), "", CORRECTION_WEIGHT));
+            isError = true;
+        }
+        for (Corrections.Similar each :
+                corrections.similarTo(passages.getFirst().words())) {
+            boolean isClose = each.similarity() >= CLOSE_SIMILARITY;
+            if (!own.contains(each.correction())
+                    && (isClose || each.correction().category() != Category.NONE)) {
+                evidence.add(evidence("similar:", each.correction(), each.words(), SIMILAR_WEIGHT * each.similarity()));
+                isError |= isClose && each.correction().category() != null;
+            }
+        }
+        for (RuleSet.Match each : rules.match(passages)) {
+            boolean reportsFailure = reportsFailure(each, parsed);
+            if (each.rule().category() != null || each.rule().severity() != null || (reportsFailure && !isError)) {
+                evidence.add(evidence(each, parsed));
+            }
+            isError |= reportsFailure;
+        }
+        return isError
+                ? decide(evidence, parsed, own.isEmpty() ? null : own.getFirst().category())
+                : Classification.NO_ERROR;
+    }
+
+    private static boolean reportsFailure(RuleSet.Match match, Level level) {
+        Rule rule = match.rule();
+        boolean namesCause = rule.category() != null && rule.weight() >= CAUSE_WEIGHT && match.share() > Passage.HEADER;
+        return level == Level.UNKNOWN
+                ? namesCause || (rule.failure() && match.share() >= Passage.TEMPLATE)
+                : namesCause && level == Level.INFO;
+    }
+
+    private static Evidence evidence(String kind, Correction correction, String words, double weight) {
+        return new Evidence(
+                kind + correction.patternId(),
+                correction.category(),
+                correction.severity(),
+                cut(words),
+                rounded(weight));
+    }
+
+    private static Evidence evidence(RuleSet.Match match, Level level) {
+        Rule rule = match.rule();
+        // The program knows better than a general rule that it cannot go on.
+        boolean isOverruled = level == Level.FATAL && RuleSet.BUILT_IN.rules().contains(rule);
+        double weight = rule.category() == null && rule.severity() == null ? 0 : match.weight();
+        return new Evidence(
+                rule.id(), rule.category(), isOverruled ? null : rule.severity(), cut(match.words()), rounded(weight));
+    }
+
+    private static Classification decide(List<Evidence> evidence, Level level, @Nullable Category corrected) {
+        evidence.sort(Comparator.comparingDouble(Evidence::weight).reversed());
+        Map<Category, Double> scores = scores(evidence);
+        Category category = corrected != null
+                ? corrected
+                : scores.entrySet().stream()
+                        .max(Map.Entry.comparingByValue())
+                        .map(Map.Entry::getKey)
+                        .orElse(Category.CODE);
+        double score = scores.getOrDefault(category, 0.0);
+        scores.remove(category);
+        double rival = scores.values().stream().max(Double::compare).orElse(0.0);
+        double confidence = corrected != null ? 1 : rounded(score / (score + rival + DOUBT));
+
+        Map<Boolean, List<Evidence>> agrees = evidence.stream()
+                .collect(Collectors.partitioningBy(each -> each.category() == null || each.category() == category));
+        List<Evidence> shown = new ArrayList<>(agrees.getOrDefault(true, List.of()));
+        Optional<Severity> named =
+                shown.stream().map(Evidence::severity).filter(Objects::nonNull).findFirst();
+        Severity severity = category == Category.NONE ? Severity.NONE : named.orElse(severityOf(level));
+        if (named.isEmpty() && category != Category.NONE) {
+            shown.add(new Evidence("level", null, severity, level.text(), 0));
+        }
+        shown.addAll(agrees.getOrDefault(false, List.of()));
+        return new Classification(
+                category,
+                severity,
+                confidence,
+                shown.stream().limit(EVIDENCE_MAX).toList());
+    }
+
+    /** Each further reason counts half as much as the one before, so that many weak ones do not outweigh a cause. */
+    private static Map<Category, Double> scores(List<Evidence> strongestFirst) {
+        Map<Category, Double> scores = new EnumMap<>(Category.class);
+        for (Evidence each : strongestFirst.reversed()) {
+            if (each.category() != null) {
+                scores.merge(each.category(), each.weight(), (weaker, weight) -> weight + weaker / 2);
+            }
+        }
+        return scores;
+    }
+
+    private static Severity severityOf(Level level) {
+        return switch (level) {
+            case FATAL -> Severity.CRITICAL;
+            case ERROR -> Severity.HIGH;
+            case WARN, UNKNOWN -> Severity.MEDIUM;
+            case INFO, DEBUG, TRACE -> Severity.LOW;
+        };
+    }
+
+    private static String cut(String words) {
+        return words.substring(0, Math.min(words.length(), MATCHED_CHARS_MAX));
+    }
+
+    private static double rounded(double value) {
+        return Math.round(value * 100) / 100.0;
+    }
+}

@@ -1,0 +1,15 @@
+package io.synap.analysis.classify;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a user has said about a pattern. It has a category, a severity or both. Immutable.
+ *
+ * @param template as it was then; it finds the pattern if its id is gone, and similar patterns
+ */
+record Correction(
+        String patternId,
+        String template,
+        @Nullable Category category,
+        @Nullable Severity severity,
+        long correctedMs) {}

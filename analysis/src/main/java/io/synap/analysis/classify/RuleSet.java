@@ -1,0 +1,118 @@
+package io.synap.analysis.classify;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Rules, with their phrases by first word: matching does not take longer with rules about other words. Immutable. */
+final class RuleSet {
+    static final String BUILT_IN_TEXT = resource();
+    static final RuleSet BUILT_IN = new RuleSet(RuleFile.read(BUILT_IN_TEXT));
+
+    /**
+     * A rule that applies to an entry.
+     *
+     * @param share of the line in which it matches
+     */
+    record Match(Rule rule, String words, double share) {
+        double weight() {
+            return rule.weight() * share;
+        }
+    }
+
+    private enum Role {
+        ANY,
+        WITH,
+        UNLESS
+    }
+
+    private record Use(int rule, Role role, Phrase phrase) {}
+
+    private final List<Rule> rules;
+    private final Map<String, List<Use>> uses = new HashMap<>();
+
+    private RuleSet(List<Rule> rules) {
+        this.rules = rules;
+        for (int i = 0; i < rules.size(); i++) {
+            add(i, Role.ANY, rules.get(i).any());
+            add(i, Role.WITH, rules.get(i).with());
+            add(i, Role.UNLESS, rules.get(i).unless());
+        }
+    }
+
+    private void add(int rule, Role role, List<Phrase> phrases) {
+        for (Phrase each : phrases) {
+            uses.computeIfAbsent(each.head().getFirst(), _ -> new ArrayList<>()).add(new Use(rule, role, each));
+        }
+    }
+
+    private static String resource() {
+        try (InputStream in = Objects.requireNonNull(RuleSet.class.getResourceAsStream("rules.yaml"))) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    /** These rules first, and then the built-in ones with other ids. */
+    static RuleSet with(List<Rule> own) {
+        if (own.isEmpty()) {
+            return BUILT_IN;
+        }
+        Map<String, Rule> all = new LinkedHashMap<>();
+        Stream.concat(own.stream(), BUILT_IN.rules.stream()).forEach(each -> all.putIfAbsent(each.id(), each));
+        return new RuleSet(all.values().stream().filter(Rule::enabled).toList());
+    }
+
+    List<Rule> rules() {
+        return rules;
+    }
+
+    /** The best match of each rule that applies, in the order of the rules. */
+    List<Match> match(List<Passage> passages) {
+        Map<Integer, Match> matches = new TreeMap<>();
+        BitSet accompanied = new BitSet();
+        BitSet excluded = new BitSet();
+        for (Passage passage : passages) {
+            Words words = passage.words();
+            for (int at = 0; at < words.count(); at++) {
+                for (Use use : startingAt(words, at)) {
+                    int end = use.phrase().end(words, at);
+                    if (end < 0) {
+                        continue;
+                    }
+                    switch (use.role()) {
+                        case WITH -> accompanied.set(use.rule());
+                        case UNLESS -> excluded.set(use.rule());
+                        case ANY ->
+                            matches.merge(
+                                    use.rule(),
+                                    new Match(rules.get(use.rule()), words.original(at, end), passage.share()),
+                                    (first, later) -> later.share() > first.share() ? later : first);
+                    }
+                }
+            }
+        }
+        matches.keySet()
+                .removeIf(rule -> excluded.get(rule) || !(rules.get(rule).with().isEmpty() || accompanied.get(rule)));
+        return List.copyOf(matches.values());
+    }
+
+    private List<Use> startingAt(Words words, int at) {
+        List<Use> exact = uses.getOrDefault(words.get(at), List.of());
+        List<Use> byStatus = uses.get(words.statusClass(at));
+        return byStatus == null
+                ? exact
+                : Stream.concat(exact.stream(), byStatus.stream()).toList();
+    }
+}

@@ -1,0 +1,32 @@
+package io.synap.analysis.classify;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** How urgent an error is, the least urgent first. */
+public enum Severity {
+    /** The pattern reports no error. */
+    NONE,
+    LOW,
+    MEDIUM,
+    HIGH,
+    CRITICAL;
+
+    static final String CHOICES = "low, medium, high or critical";
+
+    private final String text = name().toLowerCase(Locale.ROOT);
+
+    /** As it is stored and shown. */
+    @JsonValue
+    public String text() {
+        return text;
+    }
+
+    static Optional<Severity> ofError(String text) {
+        return Stream.of(values())
+                .filter(each -> each != NONE && each.text.equalsIgnoreCase(text))
+                .findFirst();
+    }
+}
