@@ -61,13 +61,17 @@
     <version.lucene>10.6.0</version.lucene>
     <version.lz4>1.13.0</version.lz4>
     <version.micrometer>1.17.2</version.micrometer>
+    <version.minilm>1.19.0-beta29</version.minilm>
     <version.nats>2.25.1</version.nats>
     <version.netty>4.2.17.Final</version.netty>
     <version.nullaway>0.14.3</version.nullaway>
+    <version.onnxruntime>1.20.0</version.onnxruntime>
     <version.opentelemetry>1.68.0</version.opentelemetry>
     <version.oshi>7.5.0</version.oshi>
     <version.palantir>2.101.0</version.palantir>
     <version.picocli>4.7.7</version.picocli>
+    <!-- The one that Micrometer asks for. -->
+    <version.prometheus>1.7.0</version.prometheus>
     <version.protobuf>4.36.2</version.protobuf>
     <version.ratis>3.3.0</version.ratis>
     <version.re2j>1.8</version.re2j>
@@ -549,6 +553,13 @@
       <id>parser</id>
       <modules>
         <module>console/parser</module>
+      </modules>
+    </profile>
+    <!-- mvn -Pmodel -pl model -am package: the embedding model for the search by meaning, in model/target/lib. -->
+    <profile>
+      <id>model</id>
+      <modules>
+        <module>model</module>
       </modules>
     </profile>
     <!-- mvn -Pcoverage verify: one report for all modules in checks/structure/target/coverage. -->

@@ -2,6 +2,7 @@ package io.synap.analysis;
 
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.meaning.MeaningCommands;
 import io.synap.analysis.meaning.PatternSearch;
 import io.synap.analysis.patterncommand.PatternCommands;
 import io.synap.analysis.project.ProjectCommands;
@@ -38,6 +39,7 @@ public final class LogAnalysis implements AutoCloseable {
         store = new LogStore(client, new Catalogue(client), settings, counters, clock);
         sources = new Sources(store, network);
         meaning = new PatternSearch(store);
+        handlers.putAll(new MeaningCommands(meaning).handlers());
         handlers.putAll(new SourceCommands(store, sources).handlers());
         FileCommands files = new FileCommands(store, () -> worker != null);
         handlers.putAll(files.handlers());
@@ -52,6 +54,7 @@ public final class LogAnalysis implements AutoCloseable {
         List<LogCommand> all = new ArrayList<>();
         all.addAll(ProjectCommands.COMMANDS);
         all.addAll(FileCommands.COMMANDS);
+        all.addAll(MeaningCommands.COMMANDS);
         all.addAll(PatternCommands.COMMANDS);
         all.addAll(RecordCommands.COMMANDS);
         all.addAll(Shippers.COMMANDS);

@@ -61,7 +61,11 @@ public final class PatternSearch implements AutoCloseable {
     private @Nullable Encoder loaded;
 
     public PatternSearch(LogStore store) {
-        this(project -> new StoredPatterns(store.rooms(project)).summaries(), WordEncoder::new, 32 << 20, ENCODING);
+        this(
+                project -> new StoredPatterns(store.rooms(project)).summaries(),
+                () -> Encoders.load(store.settings().meaning().modelFolder()),
+                store.settings().meaning().vectorBytesMax(),
+                ENCODING);
     }
 
     PatternSearch(

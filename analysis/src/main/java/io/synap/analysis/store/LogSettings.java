@@ -24,6 +24,7 @@ import java.util.Map;
  */
 public record LogSettings(
         int workerThreads,
+        MeaningSettings meaning,
         long memoryBytesMax,
         Duration retention,
         long retentionBytes,

@@ -2,6 +2,7 @@ package io.synap.analysis.source;
 
 import io.synap.analysis.parse.Received;
 import io.synap.analysis.store.LogSettings;
+import io.synap.analysis.store.MeaningSettings;
 import io.synap.analysis.store.Problem;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -28,7 +29,21 @@ final class FakeProject implements Destination {
 
     static Allowed allowing(List<Path> folders, List<String> hosts) {
         return new Allowed(new LogSettings(
-                0, 0, Duration.ZERO, 0, 0, 0, 0, "", "", "127.0.0.1", List.of(), folders, Map.of(), hosts));
+                0,
+                new MeaningSettings("", 0),
+                0,
+                Duration.ZERO,
+                0,
+                0,
+                0,
+                0,
+                "",
+                "",
+                "127.0.0.1",
+                List.of(),
+                folders,
+                Map.of(),
+                hosts));
     }
 
     @Override

@@ -39,6 +39,25 @@ final class PatternCommands {
                                 .column("severity")
                                 .column("name")
                                 .column("template"));
+        patterns.command(
+                        "find",
+                        "Find the patterns that answer a question.",
+                        PROJECT,
+                        Parameter.text("QUESTION", "question", ""),
+                        Parameter.number("--limit N", "limit", "The most patterns; default: 10."))
+                .calls(
+                        "logs.find_patterns",
+                        (run, found) -> LogCommands.print(
+                                run,
+                                found,
+                                List.of(Map.entry(
+                                        "matches",
+                                        new Columns()
+                                                .column("id")
+                                                .column("score")
+                                                .column("count")
+                                                .column("name")
+                                                .column("template")))));
         patterns.command("show", "Show a pattern with its variables and examples.", PROJECT, ID)
                 .calls("logs.get_pattern", PatternCommands::print);
         patterns.command(

@@ -23,6 +23,18 @@ public record LogsConfig(
         long memoryBytesMax,
 
         @Setting(
+                value = "48mb",
+                range = "0..64gb",
+                about = "Heap for the vectors of patterns, for the search by meaning; at most 1/5 of the heap is used.")
+        long vectorBytesMax,
+
+        @Setting(
+                value = "auto",
+                about = "Folder with the jars of an embedding model for the search by meaning; auto"
+                        + " uses the built-in encoder.")
+        Optional<String> modelFolder,
+
+        @Setting(
                 value = "7",
                 range = "0..36500",
                 about = "Days for which a project keeps its records, unless it has its own setting; 0 for no limit.")

@@ -1,6 +1,7 @@
 package io.synap.server.lifecycle;
 
 import io.synap.analysis.store.LogSettings;
+import io.synap.analysis.store.MeaningSettings;
 import io.synap.analysis.tail.Tails;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
@@ -50,6 +51,9 @@ public final class LogWiring implements AutoCloseable {
     public static LogSettings settings(LogsConfig config, long roomsBytesMax) {
         return new LogSettings(
                 config.workerThreads(),
+                new MeaningSettings(
+                        config.modelFolder().orElse(""),
+                        Math.min(config.vectorBytesMax(), Runtime.getRuntime().maxMemory() / 5)),
                 Math.min(config.memoryBytesMax(), Runtime.getRuntime().maxMemory() / 8 * 3),
                 Duration.ofDays(config.retentionDays()),
                 roomsBytesMax == 0 ? config.retentionBytes() : Math.min(config.retentionBytes(), roomsBytesMax / 4),

@@ -94,6 +94,8 @@ class SettingsTest {
                 true,
                 1,
                 96 << 20,
+                48 << 20,
+                Optional.empty(),
                 7,
                 256 << 20,
                 16 << 20,
@@ -294,6 +296,8 @@ class SettingsTest {
         others.put("logs.enabled", "false");
         others.put("logs.worker_threads", "0");
         others.put("logs.memory_bytes_max", "8mb");
+        others.put("logs.vector_bytes_max", "4mb");
+        others.put("logs.model_folder", "/opt/model");
         others.put("logs.retention_days", "0");
         others.put("logs.retention_bytes", "1gb");
         others.put("logs.backlog_bytes_max", "1mb");

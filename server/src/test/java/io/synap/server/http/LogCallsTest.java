@@ -36,6 +36,7 @@ class LogCallsTest {
         logs.list_files {'project':'$P'}
         logs.get_file {'project':'$P','id':'$F'}
         logs.list_patterns {'project':'$P'}
+        logs.find_patterns {'project':'$P','question':'sales'}
         logs.get_pattern {'project':'$P','id':'$A'}
         logs.update_pattern {'project':'$P','id':'$A','name':'sales'}
         logs.split_pattern {'project':'$P','id':'$A','variable':1}

@@ -116,6 +116,7 @@ class CatalogueTest {
         logs.delete_file             logs files delete
         logs.delete_project          logs projects delete
         logs.delete_source           logs sources delete
+        logs.find_patterns           logs patterns find
         logs.get_file                logs files show
         logs.get_pattern             logs patterns show
         logs.get_project             logs projects show

@@ -1,0 +1,9 @@
+package io.synap.analysis.store;
+
+/**
+ * The settings of the search by meaning. Immutable.
+ *
+ * @param modelFolder has the jars of an embedding model; empty for the built-in encoder
+ * @param vectorBytesMax heap for the vectors of the patterns of all projects
+ */
+public record MeaningSettings(String modelFolder, long vectorBytesMax) {}
