@@ -57,6 +57,17 @@ final class Numbers {
      * @param numbers null before the first number
      */
     static @Nullable Numbers add(@Nullable Numbers numbers, String value, long times) {
+        Quantity quantity = parse(value);
+        if (quantity == null || (numbers != null && !numbers.unit.equals(quantity.unit()))) {
+            return numbers;
+        }
+        Numbers all = numbers == null ? new Numbers() : numbers;
+        all.unit = quantity.unit();
+        all.add(quantity.amount(), times);
+        return all;
+    }
+
+    static @Nullable Quantity parse(String value) {
         boolean isNegative = value.startsWith("-");
         long digits = 0;
         int digitCount = 0;
@@ -78,13 +89,9 @@ final class Numbers {
             }
         }
         Unit unit = digitCount == 0 || digitCount > DIGITS_MAX ? null : unit(value, next);
-        if (unit == null || (numbers != null && !numbers.unit.equals(unit.base()))) {
-            return numbers;
-        }
-        Numbers all = numbers == null ? new Numbers() : numbers;
-        all.unit = unit.base();
-        all.add((isNegative ? -digits : digits) * unit.factor() / Math.max(1, divisor), times);
-        return all;
+        return unit == null
+                ? null
+                : new Quantity((isNegative ? -digits : digits) * unit.factor() / Math.max(1, divisor), unit.base());
     }
 
     private static @Nullable Unit unit(String value, int from) {

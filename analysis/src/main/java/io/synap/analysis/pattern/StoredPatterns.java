@@ -90,6 +90,18 @@ public final class StoredPatterns {
                 successors);
     }
 
+    /** The counts over time of the patterns that were seen from this time on. The parts of a merged pattern come one by one. */
+    public Stream<Activity> activeSince(long millis) {
+        return stored.get()
+                .filter(each -> StoredPattern.readHead(each).lastSeenMs() >= millis)
+                .map(StoredPattern::read)
+                .map(each -> new Activity(
+                        PatternSummary.of(List.of(each.head())),
+                        Statistics.decompress(each.statistics()).timeline().stream()
+                                .map(bucket -> new Activity.Span(bucket.startMs(), bucket.widthMs(), bucket.count()))
+                                .toList()));
+    }
+
     private static Stream<PatternSummary> summaries(Stream<StoredPattern.Head> heads) {
         Map<String, StoredPattern.Head> parts = new HashMap<>();
         Stream<PatternSummary> plain = heads.mapMulti((head, out) -> {

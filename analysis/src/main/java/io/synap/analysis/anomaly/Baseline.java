@@ -1,0 +1,159 @@
+package io.synap.analysis.anomaly;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/**
+ * How many records a series should have in each window, and how far it may be from that. The expected count is the median of the
+ * window's peers: the same time in other weeks, or else on other days, or else all windows. Immutable.
+ */
+final class Baseline {
+    private static final int PEERS_MIN = 3;
+    /** More peers add little, and the nearest know best. */
+    private static final int PEERS_REACH = 7;
+    /** A series that lasts fewer windows is compared with the time before and after it too. */
+    private static final int LIFE_MIN = 12;
+    /** Below this, a median says too little about a count. */
+    private static final double SMALL = 5;
+    /** Counts may always vary by this share. */
+    private static final double SPREAD_MIN = 0.1;
+
+    final double[] counts;
+    final double[] expected;
+    /** The first and the last window that the baseline is taken from. */
+    final int first;
+
+    final int last;
+
+    private final long[] local;
+    private final long perDay;
+    /** In windows; 0 if the baseline has no season. */
+    private final long period;
+    /** Few peers make the expected count itself uncertain. */
+    private final double doubt;
+
+    private final double spread;
+
+    /** @param local see {@link Windows#local} */
+    Baseline(double[] counts, long[] local, long widthMillis) {
+        this.counts = counts;
+        this.local = local;
+        int[] active = IntStream.range(0, counts.length)
+                .filter(window -> counts[window] > 0)
+                .toArray();
+        perDay = Windows.DAY_MILLIS / widthMillis;
+        int life = active.length == 0 ? 0 : active[active.length - 1] - active[0] + 1;
+        // A rare pattern starts late by chance, and a daily one in the morning.
+        boolean hasOwnLife =
+                life >= LIFE_MIN && active.length >= LIFE_MIN && (life < perDay || life < counts.length - 2 * perDay);
+        first = hasOwnLife ? active[0] : 0;
+        last = hasOwnLife ? active[active.length - 1] : counts.length - 1;
+        int span = last - first + 1;
+        period = span >= 7 * perDay * (PEERS_MIN + 1) - perDay
+                ? 7 * perDay
+                : perDay > 1 && span > perDay * PEERS_MIN ? perDay : 0;
+        double[] own = Arrays.copyOfRange(counts, first, last + 1);
+        double flat = centre(own);
+        expected = new double[counts.length];
+        Arrays.fill(expected, flat);
+        if (period > 0) {
+            seasonal(flat);
+        }
+        doubt = 1 + 2.0 / (period == 0 ? span : Math.min(2 * PEERS_REACH, Math.max(2, span / period - 1)));
+        spread = spread();
+    }
+
+    private void seasonal(double flat) {
+        Map<Long, List<Integer>> byTime = new HashMap<>();
+        for (int window = first; window <= last; window++) {
+            byTime.computeIfAbsent(Math.floorMod(local[window], period), time -> new ArrayList<>())
+                    .add(window);
+        }
+        for (int window = 0; window < counts.length; window++) {
+            List<Integer> same = byTime.getOrDefault(Math.floorMod(local[window], period), List.of());
+            int self = window;
+            long centre = Math.clamp(window, first, last);
+            double[] peers = same.stream()
+                    .filter(peer -> peer != self && Math.abs(peer - centre) <= PEERS_REACH * period)
+                    .mapToDouble(peer -> counts[peer])
+                    .toArray();
+            // A few small counts are often all zero by chance.
+            expected[window] = Math.max(centre(peers), Math.min(flat, SMALL / peers.length));
+        }
+    }
+
+    /** The median, or for small counts the mean without its outliers. Never 0. */
+    private static double centre(double[] values) {
+        double median = Robust.median(values);
+        if (median >= SMALL) {
+            return median;
+        }
+        double cap = 2 * median + 3;
+        return (Arrays.stream(values).map(each -> Math.min(each, cap)).sum() + 1) / (values.length + 1);
+    }
+
+    /** How much the counts vary beyond chance, as a share. Windows with small counts cannot show that. */
+    private double spread() {
+        int[] busy = IntStream.rangeClosed(first, last)
+                .filter(window -> expected[window] >= 1)
+                .toArray();
+        double seen = Robust.spread(
+                Arrays.stream(busy)
+                        .mapToDouble(window -> ratio(counts[window], expected[window]))
+                        .toArray(),
+                0);
+        double chance = Robust.median(Arrays.stream(busy)
+                .mapToDouble(window -> 0.5 / (expected[window] + 1))
+                .toArray());
+        return Math.sqrt(Math.max(SPREAD_MIN * SPREAD_MIN, seen * seen - chance))
+                * (1 + 3 / Math.sqrt(busy.length + 1.0));
+    }
+
+    private static double ratio(double count, double mean) {
+        return Math.log((count + 0.5) / (mean + 0.5));
+    }
+
+    /** How far a count is above its mean, in standard deviations of chance and of the usual variation together. */
+    double deviations(double count, double mean) {
+        double chance = 2 * Robust.surprise(count, mean) / doubt;
+        double usual = Math.pow(ratio(count, mean) / spread, 2);
+        return chance == 0 || usual == 0 ? 0 : Math.signum(count - mean) / Math.sqrt(1 / chance + 1 / usual);
+    }
+
+    /** The count that is so many deviations above its mean, or below it. */
+    double threshold(double mean, double deviations, double beyond) {
+        double within = mean;
+        for (int i = 0; i < 40; i++) {
+            double middle = (within + beyond) / 2;
+            if (Math.abs(deviations(middle, mean)) < deviations) {
+                within = middle;
+            } else {
+                beyond = middle;
+            }
+        }
+        return beyond;
+    }
+
+    /**
+     * The counts at the same time in the next longer season: on other days, or in other weeks. They are too few for a baseline, but
+     * they can show that a count is no exception.
+     */
+    double[] seasonalCounts(int window) {
+        long season = period == 0 && perDay > 1 ? perDay : 7 * perDay;
+        return period == season
+                ? new double[0]
+                : IntStream.rangeClosed(-PEERS_MIN, PEERS_MIN)
+                        .mapToLong(times -> window + times * season)
+                        .filter(peer -> peer != window && peer >= 0 && peer < counts.length)
+                        .mapToDouble(peer -> counts[(int) peer])
+                        .toArray();
+    }
+
+    String describe() {
+        return period == 0 ? "over all windows" : period == perDay ? "at this time of day" : "at this time of the week";
+    }
+}

@@ -1,0 +1,133 @@
+package io.synap.analysis.anomaly;
+
+import io.synap.analysis.parse.Level;
+import io.synap.analysis.pattern.KnownPatterns;
+import io.synap.analysis.pattern.PatternSummary;
+import io.synap.analysis.records.RecordQuery.Found;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records of each pattern and source in steps of time. When the cells run out, the step grows. If few steps are in use, the
+ * rarest patterns lose their cells instead. Confined to one thread.
+ */
+final class Counts {
+    private static final int CELLS_MAX = 120_000;
+    private static final int PATTERNS_MAX = 100_000;
+    private static final int SOURCES_MAX = 1000;
+    /** The step grows only while more than so many are in use. */
+    private static final int STEPS_MIN = 1000;
+
+    final Map<String, Series> patterns = new HashMap<>();
+    final Map<String, Series> sources = new HashMap<>();
+    /** All records. Its cells are never dropped. */
+    final Map<Long, Cell> total = new HashMap<>();
+
+    long stepMillis = Windows.WIDTHS_MILLIS.getFirst();
+
+    private final KnownPatterns known;
+    private final Set<String> limits;
+    private int cells;
+
+    /** @param limits gets a sentence for each limit that is reached */
+    Counts(KnownPatterns known, Set<String> limits) {
+        this.known = known;
+        this.limits = limits;
+    }
+
+    /** Returns the series of its pattern, or null if there is none. */
+    @Nullable
+    Series add(Found record) {
+        cell(total, record.timeMillis()).add(record);
+        Series source = sources.get(record.source());
+        if (source == null && hasRoom(sources, SOURCES_MAX, "sources")) {
+            source = new Series(record.source(), null);
+            sources.put(source.id, source);
+        }
+        Series pattern = patterns.get(record.patternId());
+        if (pattern == null && !record.patternId().isEmpty() && hasRoom(patterns, PATTERNS_MAX, "patterns")) {
+            // A known pattern shares its texts.
+            PatternSummary summary = known.find(record.patternId()).orElse(null);
+            pattern = summary == null
+                    ? new Series(record.patternId(), Words.cut(record.stored().template()))
+                    : new Series(summary.id(), summary.template());
+            pattern.source = source;
+            patterns.put(pattern.id, pattern);
+        }
+        add(source, record);
+        add(pattern, record);
+        if (pattern != null && pattern.source != source) {
+            pattern.source = null;
+        }
+        if (cells > CELLS_MAX) {
+            shrink();
+        }
+        return pattern;
+    }
+
+    private boolean hasRoom(Map<String, Series> all, int max, String what) {
+        if (all.size() == max) {
+            limits.add("Only " + max + " " + what + " were examined.");
+        }
+        return all.size() < max;
+    }
+
+    private void add(@Nullable Series series, Found record) {
+        if (series != null) {
+            series.all.add(record);
+            Level level = record.entry().level();
+            series.level = level.compareTo(series.level) > 0 ? level : series.level;
+            if (series.cells != null) {
+                cell(series.cells, record.timeMillis()).add(record);
+            }
+        }
+    }
+
+    Cell cell(Map<Long, Cell> steps, long millis) {
+        return steps.computeIfAbsent(Math.floorDiv(millis, stepMillis), step -> {
+            cells++;
+            return new Cell();
+        });
+    }
+
+    private Stream<Series> counted() {
+        return Stream.concat(patterns.values().stream(), sources.values().stream())
+                .filter(each -> each.cells != null);
+    }
+
+    private void shrink() {
+        while (cells > CELLS_MAX * 3 / 4 && total.size() > STEPS_MIN && stepMillis < Windows.DAY_MILLIS) {
+            long wider = Windows.WIDTHS_MILLIS.get(Windows.WIDTHS_MILLIS.indexOf(stepMillis) + 1);
+            cells = 0;
+            widen(total, wider / stepMillis);
+            counted().forEach(each -> widen(each.cells, wider / stepMillis));
+            stepMillis = wider;
+        }
+        List<Series> rarestFirst = counted()
+                .sorted(Comparator.comparingLong(each -> each.all.count))
+                .toList();
+        for (Series each : rarestFirst) {
+            if (cells > CELLS_MAX * 3 / 4 && each.cells != null) {
+                limits.add("The rarest patterns were not examined for frequency and silence.");
+                cells -= each.cells.size();
+                each.cells = null;
+            }
+        }
+        // The cells of the total can stay above the limit: a day each, for the 584 years that a time can have.
+        cells = Math.min(cells, CELLS_MAX * 3 / 4);
+    }
+
+    private void widen(@Nullable Map<Long, Cell> steps, long factor) {
+        if (steps != null) {
+            Map<Long, Cell> narrow = new HashMap<>(steps);
+            steps.clear();
+            narrow.forEach((step, cell) -> steps.merge(Math.floorDiv(step, factor), cell, Cell::addAll));
+            cells += steps.size();
+        }
+    }
+}

@@ -1,0 +1,43 @@
+package io.synap.analysis.anomaly;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntToDoubleFunction;
+
+/**
+ * Windows that are unusual, with at most one usual window between them. Immutable.
+ *
+ * @param peak the most unusual one
+ */
+record Episode(int first, int last, int peak) {
+    /** From so many on, episodes are a habit, such as a job that runs each hour. */
+    private static final int HABIT = 5;
+    /** An episode must exceed a habit at least by this factor. */
+    private static final double FACTOR_MIN = 2;
+
+    /** @param scores at least 1 for a window that is unusual */
+    static List<Episode> of(double[] scores) {
+        List<Episode> all = new ArrayList<>();
+        for (int window = 0; window < scores.length; window++) {
+            if (scores[window] >= 1) {
+                Episode before = !all.isEmpty() && window - all.getLast().last <= 2
+                        ? all.removeLast()
+                        : new Episode(window, window, window);
+                all.add(new Episode(before.first, window, scores[window] > scores[before.peak] ? window : before.peak));
+            }
+        }
+        return all;
+    }
+
+    /** The size that an episode must have to stand out from the others; 0 if they are no habit. */
+    static double habit(List<Episode> all, IntToDoubleFunction size, double deviations) {
+        if (all.size() < HABIT) {
+            return 0;
+        }
+        double[] sizes = all.stream()
+                .mapToDouble(each -> Math.log(size.applyAsDouble(each.peak)))
+                .toArray();
+        double median = Robust.median(sizes);
+        return Math.exp(median + Math.max(Math.log(FACTOR_MIN), deviations * Robust.spread(sizes, median)));
+    }
+}

@@ -1,0 +1,67 @@
+package io.synap.analysis.anomaly;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Something unusual. The kind gives the unit of {@code observed}, {@code expected} and {@code threshold}. Immutable.
+ *
+ * @param toMs the first time after it
+ * @param score the evidence as a multiple of what the sensitivity demands; at least 1
+ * @param explanation one sentence with the threshold and its reason
+ * @param recordId of an example; for a silence, of a record before it. {@link RecentAnomalies} can leave it null
+ * @param level the most severe one of the pattern or the source
+ */
+public record Finding(
+        Kind kind,
+        long fromMs,
+        long toMs,
+        double score,
+        double observed,
+        double expected,
+        double threshold,
+        String explanation,
+        @Nullable String recordId,
+        String level,
+        @Nullable String patternId,
+        @Nullable String template,
+        @Nullable String source,
+        @Nullable String session) {
+    /** What is unusual. */
+    public enum Kind {
+        NEW_PATTERN,
+        FREQUENCY,
+        MIX,
+        SESSION,
+        VALUE,
+        SILENCE;
+
+        @JsonValue
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    boolean overlaps(long from, long to) {
+        return fromMs < to && from < toMs;
+    }
+
+    Finding with(@Nullable String example, @Nullable String ofSession) {
+        return new Finding(
+                kind,
+                fromMs,
+                toMs,
+                score,
+                observed,
+                expected,
+                threshold,
+                explanation,
+                example,
+                level,
+                patternId,
+                template,
+                source,
+                ofSession);
+    }
+}

@@ -1,0 +1,102 @@
+package io.synap.analysis.anomaly;
+
+import io.synap.analysis.anomaly.Finding.Kind;
+import io.synap.analysis.anomaly.Series.Measure;
+import io.synap.analysis.parse.Level;
+import io.synap.analysis.pattern.KnownPatterns;
+import io.synap.analysis.pattern.PatternSummary;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Finds patterns that appear for the first time, when that has become rare. At the start of a log every pattern is new, and some
+ * logs never stop bringing new ones. Stateless.
+ */
+final class NewPatterns {
+    /** This share of the records only teaches, unless a range names what is examined. */
+    private static final double LEARNT = 0.1;
+
+    private static final int RECORDS_MIN = 30;
+
+    private NewPatterns() {}
+
+    static List<Finding> findings(Counts counts, KnownPatterns known, Anomalies.Options options, long widthMillis) {
+        List<Cell> steps = counts.total.values().stream()
+                .sorted(Comparator.comparingLong(each -> each.firstMillis))
+                .toList();
+        List<Series> patterns = counts.patterns.values().stream()
+                .sorted(Comparator.<Series>comparingLong(each -> each.all.firstMillis)
+                        .thenComparing(each -> each.id))
+                .toList();
+        long records = steps.stream().mapToLong(each -> each.count).sum();
+        double learnt = Math.max(
+                RECORDS_MIN, options.fromMillis() > steps.getFirst().firstMillis ? 0 : LEARNT * (double) records);
+        // How many records came before the step in which each pattern appeared.
+        long[] before = new long[patterns.size()];
+        List<Finding> found = new ArrayList<>();
+        long passed = 0;
+        for (int i = 0, step = 0, half = 0, earlier = 0; i < before.length; i++) {
+            Series pattern = patterns.get(i);
+            for (; steps.get(step).lastMillis < pattern.all.firstMillis; step++) {
+                passed += steps.get(step).count;
+            }
+            before[i] = passed;
+            while (before[half] < passed / 2) {
+                half++;
+            }
+            // Patterns that appear together are one event, and do not make each other usual.
+            while (earlier < i && patterns.get(earlier).all.firstMillis < pattern.all.firstMillis - widthMillis) {
+                earlier++;
+            }
+            long seenMillis =
+                    known.find(pattern.id).map(PatternSummary::firstSeenMs).orElse(Long.MAX_VALUE);
+            double interval = (double) passed / 2 / (Math.max(0, earlier - half) + 1);
+            double threshold = threshold(pattern.level, options.sensitivity());
+            if ((double) passed >= learnt && interval >= threshold && seenMillis >= pattern.all.firstMillis) {
+                found.add(finding(pattern, firstRun(pattern, widthMillis), passed, interval, options.sensitivity()));
+            }
+        }
+        return found;
+    }
+
+    /** How many records there must have been for each pattern that was new. An error is worth a look sooner. */
+    static double threshold(Level level, Sensitivity sensitivity) {
+        return switch (level) {
+                    case ERROR, FATAL -> 0.05;
+                    case WARN -> 0.3;
+                    case UNKNOWN -> 1;
+                    case TRACE, DEBUG, INFO -> 2;
+                }
+                / sensitivity.rare;
+    }
+
+    /** The records until the first pause of a window. */
+    private static Cell firstRun(Series pattern, long widthMillis) {
+        Cell run = new Cell();
+        List<Cell> cells = pattern.cells == null
+                ? List.of(pattern.all)
+                : pattern.cells.values().stream()
+                        .sorted(Comparator.comparingLong(each -> each.firstMillis))
+                        .toList();
+        for (Cell each : cells) {
+            if (run.count == 0 || each.firstMillis - run.lastMillis <= widthMillis) {
+                run.addAll(each);
+            }
+        }
+        return run;
+    }
+
+    static Finding finding(Series pattern, Cell run, long before, double interval, Sensitivity sensitivity) {
+        double threshold = threshold(pattern.level, sensitivity);
+        return pattern.finding(
+                Kind.NEW_PATTERN,
+                run.firstMillis,
+                run.lastMillis + 1,
+                new Measure(1 + Math.log10(interval / threshold), (double) run.count, 0, threshold),
+                run,
+                "The pattern is in none of the " + before + " records before it, which lately had one new pattern in "
+                        + Words.number(interval) + "; the threshold for the level " + pattern.level.text()
+                        + " is one in " + Words.number(threshold) + ".");
+    }
+}

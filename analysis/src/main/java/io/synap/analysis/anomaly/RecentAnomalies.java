@@ -1,0 +1,205 @@
+package io.synap.analysis.anomaly;
+
+import io.synap.analysis.anomaly.Finding.Kind;
+import io.synap.analysis.parse.Level;
+import io.synap.analysis.pattern.Activity;
+import io.synap.analysis.pattern.KnownPatterns;
+import io.synap.analysis.pattern.PatternSummary;
+import io.synap.analysis.pattern.StoredPatterns;
+import io.synap.analysis.records.RecordQuery;
+import io.synap.analysis.records.Selection;
+import io.synap.analysis.store.Json;
+import io.synap.analysis.store.LogStore;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.room.From;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * The new patterns, changes of frequency and silences of the last minutes. It reads the counts that are stored with the patterns,
+ * and records only for the examples of its findings. The baseline is the last two hours, minute by minute; what also happened a day
+ * earlier is no finding. Confined to one thread, which may wait.
+ */
+public final class RecentAnomalies {
+    private static final long MINUTE_MILLIS = 60_000;
+    private static final long HOUR_MILLIS = 60 * MINUTE_MILLIS;
+    private static final long HISTORY_MILLIS = 2 * HOUR_MILLIS;
+    /** Until the records cover this time, every pattern is new. */
+    private static final long LEARNING_MILLIS = 10 * MINUTE_MILLIS;
+
+    private static final int FINDINGS_MAX = 100;
+    private static final int PATTERNS_MAX = 1000;
+    private static final Duration EXAMPLES_TIME_MAX = Duration.ofSeconds(1);
+
+    private final long nowMillis;
+    private final long fromMillis;
+    private final Sensitivity sensitivity;
+    /** The most frequent patterns, and the latest form of each. */
+    private final Map<String, Activity> active = new HashMap<>();
+
+    private final Map<String, PatternSummary> appeared = new HashMap<>();
+    private long startMillis = Long.MAX_VALUE;
+    private long recordsBefore;
+
+    RecentAnomalies(long nowMillis, Duration window, Sensitivity sensitivity) {
+        this.nowMillis = nowMillis;
+        this.fromMillis = nowMillis - Math.min(window.toMillis(), HOUR_MILLIS);
+        this.sensitivity = sensitivity;
+    }
+
+    /**
+     * At most 100 findings that reach into the window before the present, errors first.
+     *
+     * @param window at most an hour counts
+     * @throws io.synap.protocol.error.SynapException PROJECT_NOT_FOUND
+     */
+    public static List<Finding> recent(LogStore store, String project, Duration window, Sensitivity sensitivity) {
+        ProjectRooms rooms = store.rooms(project);
+        RecentAnomalies recent = new RecentAnomalies(store.clock().millis(), window, sensitivity);
+        new StoredPatterns(rooms)
+                .activeSince(recent.nowMillis - HISTORY_MILLIS - Windows.DAY_MILLIS)
+                .forEach(recent::add);
+        List<Finding> found = new ArrayList<>(recent.findings());
+        if (!found.isEmpty()) {
+            addExamples(found, rooms, new RecordQuery(store, project, Json.MAPPER.createObjectNode()));
+        }
+        return found;
+    }
+
+    void add(Activity activity) {
+        PatternSummary pattern = activity.pattern();
+        long first = Objects.requireNonNullElse(pattern.firstSeenMs(), Long.MAX_VALUE);
+        startMillis = Math.min(startMillis, first);
+        recordsBefore += first < fromMillis ? pattern.count() : 0;
+        if (pattern.ignored()) {
+            return;
+        }
+        if (first >= nowMillis - HISTORY_MILLIS && first <= nowMillis) {
+            appeared.put(pattern.id(), pattern);
+        }
+        if (Objects.requireNonNullElse(pattern.lastSeenMs(), 0L) >= nowMillis - HISTORY_MILLIS) {
+            active.put(pattern.id(), activity);
+        }
+        if (active.size() > 2 * PATTERNS_MAX) {
+            active.values().stream()
+                    .map(Activity::pattern)
+                    .sorted(Comparator.comparingLong(PatternSummary::count))
+                    .limit(PATTERNS_MAX)
+                    .toList()
+                    .forEach(each -> active.remove(each.id()));
+        }
+    }
+
+    List<Finding> findings() {
+        if (startMillis > nowMillis - LEARNING_MILLIS) {
+            return List.of();
+        }
+        long start = Math.max(startMillis, nowMillis - HISTORY_MILLIS) / MINUTE_MILLIS * MINUTE_MILLIS;
+        Windows windows = new Windows(
+                start, MINUTE_MILLIS, (int) ((nowMillis - start) / MINUTE_MILLIS) + 1, nowMillis, ZoneOffset.UTC);
+        Counts counts = new Counts(new KnownPatterns(Map.of(), Map.of()), new HashSet<>());
+        counts.stepMillis = MINUTE_MILLIS;
+        for (Activity each : active.values()) {
+            Series series = series(each.pattern());
+            series.cells = new TreeMap<>();
+            for (Activity.Span span : each.spans()) {
+                if (span.widthMillis() == MINUTE_MILLIS && span.startMillis() >= start) {
+                    for (Cell cell : List.of(
+                            series.all,
+                            counts.cell(series.cells, span.startMillis()),
+                            counts.cell(counts.total, span.startMillis()))) {
+                        cell.add(span.count(), span.startMillis(), span.startMillis() + MINUTE_MILLIS - 1);
+                    }
+                }
+            }
+            counts.patterns.put(series.id, series);
+        }
+        List<Finding> fresh = fresh();
+        Stream<Finding> changes = new Rates(counts, windows, sensitivity, new HashSet<>())
+                .findings(fresh).stream()
+                        .filter(each -> each.toMs() > fromMillis && !wasSoYesterday(each))
+                        .filter(each ->
+                                fresh.stream().noneMatch(other -> Objects.equals(other.patternId(), each.patternId())));
+        return Stream.concat(fresh.stream(), changes)
+                .sorted(Anomalies.ORDER)
+                .limit(FINDINGS_MAX)
+                .toList();
+    }
+
+    private static Series series(PatternSummary pattern) {
+        Series series = new Series(pattern.id(), pattern.template());
+        series.level = Level.of(pattern.severity());
+        return series;
+    }
+
+    private List<Finding> fresh() {
+        // Those of the first minutes were new because everything was.
+        List<PatternSummary> late = appeared.values().stream()
+                .filter(each -> first(each) >= startMillis + LEARNING_MILLIS)
+                .toList();
+        double interval = (double) recordsBefore
+                / (double) (1
+                        + late.stream().filter(each -> first(each) < fromMillis).count());
+        return late.stream()
+                .filter(each -> first(each) >= fromMillis)
+                .<Finding>mapMulti((each, out) -> {
+                    Series series = series(each);
+                    series.all.add(each.count(), first(each), Objects.requireNonNullElse(each.lastSeenMs(), nowMillis));
+                    if (interval >= NewPatterns.threshold(series.level, sensitivity)) {
+                        out.accept(NewPatterns.finding(series, series.all, recordsBefore, interval, sensitivity));
+                    }
+                })
+                .sorted(Anomalies.ORDER)
+                .limit(FINDINGS_MAX)
+                .toList();
+    }
+
+    private static long first(PatternSummary pattern) {
+        return Objects.requireNonNullElse(pattern.firstSeenMs(), 0L);
+    }
+
+    /** Whether the pattern had about the same rate in the hour after this time a day earlier. */
+    private boolean wasSoYesterday(Finding finding) {
+        Activity activity = active.get(finding.patternId());
+        long hour = Math.ceilDiv(finding.fromMs() - Windows.DAY_MILLIS - 5 * MINUTE_MILLIS, HOUR_MILLIS) * HOUR_MILLIS;
+        if (activity == null || first(activity.pattern()) > hour || finding.kind() == Kind.MIX) {
+            return false;
+        }
+        double perMinute = activity.spans().stream()
+                        .filter(each -> each.widthMillis() <= HOUR_MILLIS
+                                && Math.floorDiv(each.startMillis(), HOUR_MILLIS) * HOUR_MILLIS == hour)
+                        .mapToDouble(each -> (double) each.count())
+                        .sum()
+                / 60;
+        return finding.observed() > finding.expected()
+                ? perMinute * 2 >= finding.observed()
+                : perMinute <= finding.observed() * 2;
+    }
+
+    private static void addExamples(List<Finding> found, ProjectRooms rooms, RecordQuery all) {
+        long from = found.stream().mapToLong(RecentAnomalies::exampleFrom).min().orElseThrow();
+        Selection.Progress time = Selection.Progress.within(EXAMPLES_TIME_MAX);
+        rooms.events(rooms.records(), From.time(Instant.ofEpochMilli(from)))
+                .takeWhile(event -> time.goesOn(0) && found.stream().anyMatch(each -> each.recordId() == null))
+                .flatMap(event -> all.matching(event).stream())
+                .forEach(record -> found.replaceAll(each -> each.recordId() == null
+                                && record.patternId().equals(each.patternId())
+                                && record.timeMillis() >= exampleFrom(each)
+                        ? each.with(record.id(), null)
+                        : each));
+    }
+
+    private static long exampleFrom(Finding finding) {
+        return finding.fromMs() - (finding.kind() == Kind.SILENCE ? MINUTE_MILLIS : 0);
+    }
+}

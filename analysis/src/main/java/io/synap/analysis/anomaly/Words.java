@@ -1,0 +1,33 @@
+package io.synap.analysis.anomaly;
+
+import java.math.BigDecimal;
+import java.math.MathContext;
+
+/** Numbers, durations and texts of logs as explanations show them. Stateless. */
+public final class Words {
+    private static final int CHARS_MAX = 200;
+    private static final long[] UNIT_MILLIS = {86_400_000, 3_600_000, 60_000, 1000, 1};
+    private static final String[] UNITS = {" d", " h", " min", " s", " ms"};
+
+    private Words() {}
+
+    /** Whole from 100 on, and otherwise with three digits. */
+    public static String number(double value) {
+        return Math.abs(value) >= 100
+                ? Long.toString(Math.round(value))
+                : new BigDecimal(value, new MathContext(3)).stripTrailingZeros().toPlainString();
+    }
+
+    public static String duration(double millis) {
+        int unit = 0;
+        while (unit < UNITS.length - 1 && Math.abs(millis) < UNIT_MILLIS[unit]) {
+            unit++;
+        }
+        return number(millis / (double) UNIT_MILLIS[unit]) + UNITS[unit];
+    }
+
+    /** Cuts a long text between two characters. */
+    public static String cut(String text) {
+        return text.length() <= CHARS_MAX ? text : text.substring(0, text.offsetByCodePoints(CHARS_MAX, -1)) + "…";
+    }
+}
