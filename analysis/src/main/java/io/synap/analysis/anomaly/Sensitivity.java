@@ -37,7 +37,7 @@ public enum Sensitivity {
     }
 
     /** The natural logarithm of the odds that one of so many tests must beat. */
-    double logOdds(double tests) {
+    public double logOdds(double tests) {
         return Math.log(Math.max(100, tests) / chance);
     }
 

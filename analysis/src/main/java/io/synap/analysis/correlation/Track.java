@@ -1,0 +1,89 @@
+package io.synap.analysis.correlation;
+
+import io.synap.analysis.anomaly.Robust;
+import java.util.Arrays;
+import java.util.stream.IntStream;
+
+/** The times of a party, prepared for one lag. Immutable. */
+final class Track {
+    private static final long DAY_MILLIS = 86_400_000;
+    private static final int DAYS_REACH = 3;
+    /** Chance is judged from so many lags before and after a time, and from no more than half an hour if the lag allows. */
+    private static final int REACH = 50;
+
+    private static final long REACH_MILLIS_MAX = 1_800_000;
+    private static final int REACH_MIN = 6;
+    private static final int SAMPLE_MAX = 200;
+
+    final long[] times;
+    final long lagMillis;
+    /** The starts of its episodes. */
+    final long[] onsets;
+    /** Enough of them to rule out most pairs. */
+    final long[] sample;
+
+    /** For each time: for how long before it the next record was at most a lag away. */
+    private final long[] covered;
+
+    Track(long[] times, long lagMillis) {
+        this.times = times;
+        this.lagMillis = lagMillis;
+        onsets = Moments.onsets(times, lagMillis);
+        sample = Moments.sample(onsets, SAMPLE_MAX);
+        covered = new long[times.length];
+        for (int i = 0; i < times.length; i++) {
+            covered[i] = i == 0 ? lagMillis : covered[i - 1] + Math.min(lagMillis, times[i] - times[i - 1]);
+        }
+    }
+
+    /** How long after this time the next record is; more than the lag if there is none. */
+    long delay(long millis) {
+        int next = Moments.indexFrom(times, millis);
+        return next == times.length ? Long.MAX_VALUE : times[next] - millis;
+    }
+
+    /** How long before this time the last record was. */
+    long age(long millis) {
+        int next = Moments.indexFrom(times, millis + 1);
+        return next == 0 ? Long.MAX_VALUE : millis - times[next - 1];
+    }
+
+    /** The chance that a record follows within the lag, from the rate around this time. So a shared rhythm counts as chance. */
+    double chanceAround(long millis, long startMillis, long endMillis) {
+        long reach = Math.max(REACH_MIN * lagMillis, Math.min(REACH * lagMillis, REACH_MILLIS_MAX));
+        long from = Math.max(millis - reach, startMillis - lagMillis);
+        long to = Math.min(millis + reach, endMillis);
+        return (double) (coveredBefore(to) - coveredBefore(from)) / (double) (to - from);
+    }
+
+    private long coveredBefore(long millis) {
+        int next = Moments.indexFrom(times, millis);
+        if (next == times.length) {
+            return covered[next - 1];
+        }
+        return Math.max(next == 0 ? 0 : covered[next - 1], covered[next] - (times[next] - millis));
+    }
+
+    /** The same from the same time on other days, which knows what runs by the clock. */
+    double chanceOnOtherDays(long millis, long startMillis, long endMillis) {
+        long slack = Math.max(lagMillis, 1000);
+        return IntStream.rangeClosed(-DAYS_REACH, DAYS_REACH)
+                .mapToLong(days -> millis + days * DAY_MILLIS)
+                .filter(other -> other != millis && other >= startMillis - slack && other <= endMillis)
+                .mapToDouble(other -> delay(other) <= lagMillis ? 1 : 0)
+                .average()
+                .orElse(0);
+    }
+
+    /** Whether its episodes come at a fixed interval. Two such timers keep their distance without knowing of each other. */
+    boolean isTimer() {
+        double[] pauses = IntStream.range(1, onsets.length)
+                .mapToDouble(i -> (double) (onsets[i] - onsets[i - 1]))
+                .toArray();
+        double median = Robust.median(pauses);
+        return Arrays.stream(pauses)
+                        .filter(each -> Math.abs(each - median) <= 0.1 * median)
+                        .count()
+                >= 0.8 * pauses.length;
+    }
+}
