@@ -1,0 +1,60 @@
+package io.synap.analysis.logql;
+
+import java.util.SortedMap;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+
+/** One run of a metric query, with what it has used of its limits. Memory is never given back, so it limits the work too. */
+final class Evaluation {
+    /** Visits of a sample by functions that look at every sample in every window. */
+    static final long VISITS_MAX = 50_000_000;
+
+    final Lines lines;
+    final Steps steps;
+    private long bytes;
+    private long visits;
+    private boolean isPartial;
+
+    Evaluation(Lines lines, Steps steps) {
+        this.lines = lines;
+        this.steps = steps;
+    }
+
+    Series series(SortedMap<String, String> labels) {
+        reserve(Labels.bytes(labels) + 8L * steps.count() + 96);
+        return new Series(labels, steps.count());
+    }
+
+    void reserve(long moreBytes) {
+        bytes += moreBytes;
+        if (bytes > LogQl.MEMORY_BYTES_MAX) {
+            throw LogQl.refusal(
+                    "the query has too many series or samples: it needs more than " + (LogQl.MEMORY_BYTES_MAX >> 20)
+                            + " MiB; use sum by (…) or keep to reduce the labels, a larger step, or a shorter range");
+        }
+    }
+
+    void visit(int samples) {
+        visits += samples;
+        if (visits > VISITS_MAX) {
+            throw LogQl.refusal("the windows of the query hold more than " + VISITS_MAX
+                    + " samples together; use a larger step or a shorter range");
+        }
+    }
+
+    void forEachStep(IntConsumer action) {
+        IntStream.range(0, steps.count()).forEach(action);
+    }
+
+    void forEachValue(Series series, IntConsumer action) {
+        IntStream.range(0, steps.count()).filter(series::has).forEach(action);
+    }
+
+    void markPartial() {
+        isPartial = true;
+    }
+
+    boolean isPartial() {
+        return isPartial;
+    }
+}

@@ -1,0 +1,111 @@
+package io.synap.analysis.logql;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A query in Loki's language. A log query gives lines, a metric query gives series. Immutable. Every refusal is a
+ * {@link SynapException} with INVALID_ARGUMENT.
+ */
+public final class LogQl {
+    /** The most series of a result, as in Loki. */
+    public static final int SERIES_MAX = 500;
+
+    /** The heap that the lines or the series of one query can take, by an estimate. */
+    static final long MEMORY_BYTES_MAX = 32 << 20;
+
+    private final @Nullable Expression metric;
+    private final List<Pipeline> pipelines;
+
+    private LogQl(@Nullable Expression metric, List<Pipeline> pipelines) {
+        this.metric = metric;
+        this.pipelines = List.copyOf(pipelines);
+    }
+
+    /** @throws SynapException "parse error at line 1, col 5: …" */
+    public static LogQl parse(String text) {
+        Tokens tokens = new Tokens(text);
+        LogQl query;
+        if (tokens.startsLogQuery()) {
+            query = new LogQl(null, List.of(PipelineParser.logQuery(tokens)));
+        } else {
+            MetricParser parser = new MetricParser(tokens);
+            query = new LogQl(parser.expression(), parser.pipelines());
+        }
+        tokens.expectEnd();
+        return query;
+    }
+
+    public boolean isMetric() {
+        return metric != null;
+    }
+
+    /** The selectors with their stages, from left to right. A log query has one; {@code vector(1)} has none. */
+    public List<Pipeline> pipelines() {
+        return pipelines;
+    }
+
+    /** The selector and the stages of a log query, for single lines. Refuses a metric query. */
+    public Pipeline pipeline() {
+        if (isMetric()) {
+            throw refusal("a log query is needed here, such as {service_name=\"api\"}, but this is a metric query");
+        }
+        return pipelines.getFirst();
+    }
+
+    /**
+     * Runs a log query.
+     *
+     * @param fromNanos inclusive
+     * @param toNanos exclusive
+     * @param limit the most lines
+     */
+    public LogResult logs(Lines lines, long fromNanos, long toNanos, Lines.Order order, int limit) {
+        Pipeline pipeline = pipeline();
+        if (toNanos < fromNanos) {
+            throw refusal("end timestamp must not be before start time");
+        }
+        if (limit <= 0) {
+            throw refusal("limit must be a positive value");
+        }
+        List<Line> found = new ArrayList<>();
+        long[] bytes = {0};
+        boolean isWhole = lines.read(pipeline.scan(fromNanos, toNanos), order, stored -> {
+            Line line = pipeline.apply(stored);
+            if (line != null) {
+                found.add(line);
+                bytes[0] += line.text().length() + Labels.bytes(line.metadata()) + Labels.bytes(line.parsed());
+            }
+            return found.size() < limit && bytes[0] < MEMORY_BYTES_MAX;
+        });
+        return new LogResult(found, !isWhole || (found.size() < limit && bytes[0] >= MEMORY_BYTES_MAX));
+    }
+
+    /** Runs a metric query: over a range with {@link Steps#of}, or for an instant with {@link Steps#at}. */
+    public MetricResult metrics(Lines lines, Steps steps) {
+        if (metric == null) {
+            throw refusal(
+                    "a metric query is needed here, such as count_over_time({service_name=\"api\"}[5m]), but this is a"
+                            + " log query");
+        }
+        Evaluation evaluation = new Evaluation(lines, steps);
+        List<Series> series = new ArrayList<>(metric.evaluate(evaluation));
+        series.removeIf(Series::isEmpty);
+        if (series.size() > SERIES_MAX) {
+            throw refusal("maximum number of series (" + SERIES_MAX
+                    + ") reached for a single query; group by fewer labels, or use topk");
+        }
+        if (steps.count() > 1 || !metric.isSorted()) {
+            series.sort(Comparator.comparing(Series::labels, Labels.ORDER));
+        }
+        return new MetricResult(series, steps, metric instanceof Expression.Scalar, evaluation.isPartial());
+    }
+
+    static SynapException refusal(String message) {
+        return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
+    }
+}

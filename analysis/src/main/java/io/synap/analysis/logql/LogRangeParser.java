@@ -1,0 +1,78 @@
+package io.synap.analysis.logql;
+
+import io.synap.analysis.logql.Lexer.Kind;
+import io.synap.analysis.logql.Lexer.Token;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the argument of a range function. Its range can stand after the selector or after the stages. */
+final class LogRangeParser {
+    private final Tokens tokens;
+    private LogRange.@Nullable Unwrap unwrap;
+    private long rangeNanos;
+    private long offsetNanos;
+
+    LogRangeParser(Tokens tokens) {
+        this.tokens = tokens;
+    }
+
+    LogRange parse() {
+        Pipeline pipeline = log().pipeline();
+        if (rangeNanos == 0) {
+            throw tokens.unexpected("a range such as [5m]");
+        }
+        return new LogRange(pipeline, unwrap, rangeNanos, offsetNanos);
+    }
+
+    private PipelineParser log() {
+        PipelineParser parser = tokens.is("(") ? tokens.inParentheses(this::log) : new PipelineParser(tokens);
+        boolean isBare = unwrap == null && !parser.pipeline().hasStages();
+        range();
+        if (isBare) {
+            parser.stages();
+            unwrap();
+            range();
+        }
+        return parser;
+    }
+
+    private void range() {
+        if (rangeNanos != 0 || !tokens.is(Kind.RANGE)) {
+            return;
+        }
+        Token range = tokens.take();
+        rangeNanos = tokens.checked(() -> Quantities.nanos(range.text()));
+        if (rangeNanos <= 0) {
+            throw tokens.error(range, "a range must be longer than 0");
+        }
+        if (tokens.accept("offset")) {
+            int sign = tokens.sign();
+            if (!tokens.is(Kind.QUANTITY)) {
+                throw tokens.unexpected("DURATION");
+            }
+            String offset = tokens.take().text();
+            offsetNanos = sign * tokens.checked(() -> Quantities.nanos(offset));
+        }
+    }
+
+    private void unwrap() {
+        if (!tokens.accept("|")) {
+            return;
+        }
+        tokens.expect("unwrap");
+        String conversion = tokens.word(1).equals("(") ? tokens.expect("bytes", "duration", "duration_seconds") : "";
+        String label = conversion.isEmpty() ? tokens.identifier() : tokens.inParentheses(tokens::identifier);
+        List<Stage> filters = new ArrayList<>();
+        while (tokens.accept("|")) {
+            filters.add(LabelFilterParser.parse(tokens));
+        }
+        ToDoubleFunction<String> reader = switch (conversion) {
+            case "" -> Quantities::number;
+            case "bytes" -> Quantities::bytes;
+            default -> Quantities::seconds;
+        };
+        unwrap = new LogRange.Unwrap(label, reader, filters);
+    }
+}

@@ -1,0 +1,172 @@
+package io.synap.analysis.logql;
+
+import io.synap.protocol.error.SynapException;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+
+/**
+ * A function over the windows of a log, such as {@code rate({…}[5m])}: the place where lines become series.
+ *
+ * @param share the first argument of {@code quantile_over_time}
+ */
+record RangeAggregation(RangeFunction function, double share, LogRange range, Grouping grouping) implements Expression {
+    /** With more counts than this for each stream, the lines are read. */
+    private static final int COUNTS_MAX = 2 * Steps.STEPS_MAX;
+
+    /**
+     * The same as an aggregation around this function, if the lines can go straight to their groups. Labels with many values then
+     * cost no memory.
+     */
+    Optional<Expression> within(Summary.Fold outer, Grouping groups) {
+        boolean isSame = outer == function.fold
+                && (outer == Summary.Fold.SUM || outer == Summary.Fold.MIN || outer == Summary.Fold.MAX);
+        if (!isSame || !grouping.equals(Grouping.ALL_LABELS)) {
+            return Optional.empty();
+        }
+        if (range.unwrap() == null && groups.equals(Grouping.NO_LABELS)) {
+            LogRange bare = new LogRange(
+                    range.pipeline().withoutUnusedParsers(), null, range.rangeNanos(), range.offsetNanos());
+            return Optional.of(new RangeAggregation(function, share, bare, groups));
+        }
+        boolean namesSample = range.unwrap() != null
+                && !groups.isWithout()
+                && groups.names().contains(range.unwrap().label());
+        return namesSample ? Optional.empty() : Optional.of(new RangeAggregation(function, share, range, groups));
+    }
+
+    @Override
+    public List<Series> evaluate(Evaluation evaluation) {
+        Map<SortedMap<String, String>, Windows> groups = new LinkedHashMap<>();
+        Steps steps = evaluation.steps;
+        Lines.Scan scan = range.pipeline()
+                .scan(
+                        steps.startNanos() - range.offsetNanos() - range.rangeNanos() + 1,
+                        steps.nanos(steps.count() - 1) - range.offsetNanos() + 1);
+        Lines.Counter counter = (nanos, stream, metadata, lines, bytes) -> {
+            Entry entry = lines == 0 ? null : range.pipeline().process(new Line(nanos, "", stream, metadata));
+            if (entry != null) {
+                add(evaluation, groups, entry, (double) (function.countsBytes() ? bytes : lines));
+            }
+        };
+        Lines.Counted counted = count(evaluation, scan, counter);
+        boolean isWhole = counted != Lines.Counted.DECLINED
+                ? counted == Lines.Counted.ALL
+                : evaluation.lines.read(
+                        scan, function.needsOrder() ? Lines.Order.OLDEST_FIRST : Lines.Order.ANY, line -> {
+                            read(evaluation, groups, line);
+                            return true;
+                        });
+        if (!isWhole) {
+            evaluation.markPartial();
+        }
+        List<Series> series = groups.entrySet().stream()
+                .map(group -> result(evaluation.series(group.getKey()), group.getValue()))
+                .toList();
+        return function == RangeFunction.ABSENT_OVER_TIME ? absence(evaluation, series, isWhole) : series;
+    }
+
+    private Lines.Counted count(Evaluation evaluation, Lines.Scan scan, Lines.Counter counter) {
+        Optional<Set<String>> read = range.pipeline().labelsRead();
+        Steps steps = evaluation.steps;
+        // Every edge of a window is an edge of these steps.
+        long stepNanos = steps.count() == 1
+                ? range.rangeNanos()
+                : BigInteger.valueOf(steps.stepNanos())
+                        .gcd(BigInteger.valueOf(range.rangeNanos()))
+                        .longValue();
+        if (read.isEmpty()
+                || range.unwrap() != null
+                || grouping.isWithout()
+                || (scan.toNanos() - scan.fromNanos()) / stepNanos > COUNTS_MAX) {
+            return Lines.Counted.DECLINED;
+        }
+        Set<String> labels = new HashSet<>(read.get());
+        labels.addAll(grouping.names());
+        for (String name : List.copyOf(labels)) {
+            if (name.endsWith("_extracted")) {
+                labels.add(name.substring(0, name.lastIndexOf('_')));
+            }
+        }
+        labels.removeAll(List.of(Labels.ERROR, Labels.ERROR_DETAILS));
+        return evaluation.lines.count(scan, stepNanos, labels, function.countsBytes(), counter);
+    }
+
+    private void read(Evaluation evaluation, Map<SortedMap<String, String>, Windows> groups, Line line) {
+        Entry entry = range.pipeline().process(line);
+        LogRange.Unwrap unwrap = range.unwrap();
+        if (entry != null && unwrap == null) {
+            add(
+                    evaluation,
+                    groups,
+                    entry,
+                    function.countsBytes() ? entry.text().getBytes(StandardCharsets.UTF_8).length : 1);
+        } else if (entry != null && unwrap != null) {
+            unwrap.sample(entry).ifPresent(value -> {
+                if (grouping.isWithout()) {
+                    entry.remove(unwrap.label());
+                }
+                add(evaluation, groups, entry, value);
+            });
+        }
+    }
+
+    private void add(Evaluation evaluation, Map<SortedMap<String, String>, Windows> groups, Entry entry, double value) {
+        Steps steps = evaluation.steps;
+        long sinceStart = entry.nanos() + range.offsetNanos() - steps.startNanos();
+        long first = Math.max(0, Math.ceilDiv(sinceStart, steps.stepNanos()));
+        long last = Math.min(steps.count() - 1, Math.floorDiv(sinceStart + range.rangeNanos() - 1, steps.stepNanos()));
+        if (first > last) {
+            return;
+        }
+        if (entry.hasFailed()) {
+            throw failure(entry);
+        }
+        Windows windows = groups.computeIfAbsent(grouping.of(entry), _ -> {
+            evaluation.reserve(192 + Labels.bytes(grouping.of(entry)));
+            return new Windows(evaluation, function.fold);
+        });
+        if (function.needsSamples()) {
+            windows.append((int) first, (int) last, value);
+        } else {
+            windows.add((int) first, (int) last, value);
+        }
+    }
+
+    private Series result(Series series, Windows windows) {
+        double divisor = function.isPerSecond() ? range.rangeNanos() / 1e9 : 1;
+        if (function == RangeFunction.QUANTILE_OVER_TIME) {
+            windows.apply(series, values -> RangeFunction.quantile(share, values));
+        } else if (function == RangeFunction.RATE_COUNTER) {
+            windows.apply(series, values -> RangeFunction.increase(values) / divisor);
+        } else {
+            windows.fold(series, divisor);
+        }
+        return series;
+    }
+
+    /** A reading that has not come to its end proves no absence. */
+    private List<Series> absence(Evaluation evaluation, List<Series> present, boolean isWhole) {
+        Series absent = evaluation.series(range.pipeline().selector().equalities());
+        evaluation.forEachStep(step -> {
+            if (isWhole && present.stream().noneMatch(series -> series.has(step))) {
+                absent.set(step, 1);
+            }
+        });
+        return List.of(absent);
+    }
+
+    private static SynapException failure(Entry entry) {
+        String error = entry.get(Labels.ERROR);
+        String labels = Labels.text(entry.line().labels());
+        return LogQl.refusal(
+                "pipeline error: '" + error + "' for series: '" + labels.substring(0, Math.min(labels.length(), 1000))
+                        + "'. To skip such lines, add | __error__=\"\" after the stage that fails, or after unwrap");
+    }
+}
