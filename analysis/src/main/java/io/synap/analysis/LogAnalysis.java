@@ -2,6 +2,7 @@ package io.synap.analysis;
 
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.index.LogIndex;
 import io.synap.analysis.meaning.MeaningCommands;
 import io.synap.analysis.meaning.PatternSearch;
 import io.synap.analysis.patterncommand.PatternCommands;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 /** Log analysis in a server: its commands, and on a primary the sources and the worker. Thread-safe. */
 public final class LogAnalysis implements AutoCloseable {
     private final LogStore store;
+    private final LogIndex index;
     private final Sources sources;
     private final PatternSearch meaning;
     private final Map<LogCommand, Handler> handlers = new HashMap<>();
@@ -37,6 +39,7 @@ public final class LogAnalysis implements AutoCloseable {
     /** Starts nothing. */
     public LogAnalysis(SynapClient client, LogSettings settings, Network network, LogCounters counters, Clock clock) {
         store = new LogStore(client, new Catalogue(client), settings, counters, clock);
+        index = new LogIndex(store);
         sources = new Sources(store, network);
         meaning = new PatternSearch(store);
         handlers.putAll(new MeaningCommands(meaning).handlers());
@@ -70,16 +73,21 @@ public final class LogAnalysis implements AutoCloseable {
         return store;
     }
 
-    /** Starts the worker and the sources, when this server may write. Further calls do nothing until {@link #stop}. */
+    public LogIndex index() {
+        return index;
+    }
+
+    /** Starts the worker, the sources and the index, when this server may write. Further calls do nothing until {@link #stop}. */
     public synchronized void start() {
         if (worker == null) {
             LogSettings settings = store.settings();
             worker = new Worker(store.client(), settings.workerThreads(), settings.memoryBytesMax(), store.counters());
         }
         sources.start();
+        index.start();
     }
 
-    /** Stops them, when this server may no longer write. Commands that read still work. */
+    /** Stops the worker and the sources, when this server may no longer write. Commands that read still work. */
     public synchronized void stop() {
         sources.stop();
         if (worker != null) {
@@ -92,5 +100,6 @@ public final class LogAnalysis implements AutoCloseable {
     public void close() {
         stop();
         meaning.close();
+        index.close();
     }
 }

@@ -183,6 +183,27 @@ public final class Listing<T> {
         };
     }
 
+    /** Whether a filter can name this field. */
+    public boolean has(String name) {
+        return fields.containsKey(name) || (attributes != null && name.startsWith(ATTRIBUTES));
+    }
+
+    /** The value of a field; empty if the row has none. */
+    public String textOf(String name, T row) {
+        return field(name).text(row);
+    }
+
+    /** A filter on a field of texts, as a test of its values. */
+    public Predicate<String> filterOfTexts(String name, String operator, JsonNode argument) {
+        Field<T> field = field(name);
+        return new Field<String>(name, field.type(), field.values(), text -> text).filter(operator, argument);
+    }
+
+    /** Reads a time as filters have it. */
+    public static long millis(String name, String text) {
+        return Field.millis(name, text);
+    }
+
     private Field<T> field(String name) {
         BiFunction<T, String, String> reader = attributes;
         if (reader != null && name.startsWith(ATTRIBUTES)) {

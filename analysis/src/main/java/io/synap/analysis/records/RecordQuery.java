@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Predicate;
@@ -84,7 +85,8 @@ public final class RecordQuery {
         }
     }
 
-    static final Listing<Found> FIELDS = Listing.of("id", Found::id)
+    /** The fields of records. */
+    public static final Listing<Found> FIELDS = Listing.of("id", Found::id)
             .text("project", Found::project)
             .time("time_ms", Found::timeMillis)
             .time("received_ms", Found::receivedMillis)
@@ -198,12 +200,28 @@ public final class RecordQuery {
         if (hidden.contains(source) || !ofEvent.test(new Found(project, batch, 0, received, source, "", BLANK))) {
             return List.of();
         }
+        List<Found> all = recordsOf(project, event);
+        all.replaceAll(each -> each.withPattern(asked.getOrDefault(each.patternId(), each.patternId())));
+        return all;
+    }
+
+    /** All records of an event, as they are stored. */
+    public static List<Found> recordsOf(String project, RoomEvent<byte[]> event) {
+        String source = Batch.sourceOf(event);
+        long received = ProjectRooms.receivedMillis(event);
         List<Found> all = new ArrayList<>();
         for (LogRecord each : LogRecord.decode(event.value())) {
-            String pattern = asked.getOrDefault(each.patternId(), each.patternId());
-            all.add(new Found(project, batch, all.size(), received, source, pattern, each));
+            all.add(new Found(project, event.streamId(), all.size(), received, source, each.patternId(), each));
         }
         return all;
+    }
+
+    /** One of them, which takes less time than all. */
+    public static Optional<Found> recordOf(String project, RoomEvent<byte[]> event, int index) {
+        long received = ProjectRooms.receivedMillis(event);
+        return LogRecord.decode(event.value(), index)
+                .map(one -> new Found(
+                        project, event.streamId(), index, received, Batch.sourceOf(event), one.patternId(), one));
     }
 
     /** A text that is not known is null. */

@@ -64,6 +64,25 @@ final class JsonLines {
         return values;
     }
 
+    static byte[] decompress(byte[] data) {
+        try (var frame =
+                new LZ4FrameInputStream(new ByteArrayInputStream(data), LZ4.safeDecompressor(), HASH.hash32())) {
+            return frame.readAllBytes();
+        } catch (IOException damaged) {
+            throw new UncheckedIOException(damaged);
+        }
+    }
+
+    /** Reads the next value of decompressed data. */
+    static <T> T readOne(byte[] lines, int start, Reader<T> reader) {
+        try (JsonParser json = Json.MAPPER.createParser(lines, start, lines.length - start)) {
+            json.nextToken();
+            return reader.read(json);
+        } catch (IOException damaged) {
+            throw new UncheckedIOException(damaged);
+        }
+    }
+
     /** Reads the object that the parser is at. */
     static Map<String, String> readMembers(JsonParser json) throws IOException {
         Map<String, String> texts = new LinkedHashMap<>();

@@ -41,6 +41,20 @@ public final class LogCounters {
 
     public final AtomicLong failingSources = new AtomicLong();
 
+    /** Records that were added to the search index. */
+    public final LongAdder indexed = new LongAdder();
+
+    /** How often the index was lost or damaged. */
+    public final LongAdder indexRebuilds = new LongAdder();
+
+    public final AtomicLong indexBytes = new AtomicLong();
+
+    /** Events of all projects that are not indexed; they are counted every few seconds. */
+    public final AtomicLong indexBehindBatches = new AtomicLong();
+
+    /** 1 while the index cannot write. */
+    public final AtomicLong indexPaused = new AtomicLong();
+
     public LogCounters() {
         for (Problem each : Problem.values()) {
             problems.put(each, new LongAdder());

@@ -5,13 +5,16 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.synap.analysis.parse.Entry;
 import io.synap.analysis.parse.Level;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * An entry with its pattern. An event in the records of a project has those of one {@link Batch}. Immutable.
@@ -47,6 +50,32 @@ public record LogRecord(Entry entry, String patternId, String template, StreamLa
             before[0] = record.sent;
             return record;
         });
+    }
+
+    /** One record of an event; empty if it has fewer. Of the others it parses only those that it has its labels from. */
+    public static Optional<LogRecord> decode(byte[] data, int index) {
+        byte[] lines = JsonLines.decompress(data);
+        // One character for each byte. A quotation mark in a value is escaped, so no value looks like a member.
+        String text = new String(lines, StandardCharsets.ISO_8859_1);
+        int start = 0;
+        for (int i = 0; i < index && start >= 0; i++) {
+            start = text.indexOf('\n', start + 1);
+        }
+        if (start < 0 || start + 1 >= lines.length) {
+            return Optional.empty();
+        }
+        TreeSet<Integer> starts = new TreeSet<>(List.of(start));
+        for (String member : List.of(",\"labels\":{", ",\"metadata\":{")) {
+            if (text.indexOf(member, 0, start) >= 0) {
+                starts.add(Math.max(0, text.lastIndexOf('\n', text.lastIndexOf(member, start))));
+            }
+        }
+        LogRecord record = null;
+        for (int each : starts) {
+            StreamLabels before = record == null ? StreamLabels.NONE : record.sent;
+            record = JsonLines.readOne(lines, each, json -> read(json, before));
+        }
+        return Optional.ofNullable(record);
     }
 
     private void write(LineWriter json, StreamLabels before) {

@@ -26,6 +26,7 @@ public record LogSettings(
         int workerThreads,
         MeaningSettings meaning,
         long memoryBytesMax,
+        IndexSettings index,
         Duration retention,
         long retentionBytes,
         long backlogBytesMax,

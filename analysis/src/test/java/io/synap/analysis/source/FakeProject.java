@@ -1,6 +1,7 @@
 package io.synap.analysis.source;
 
 import io.synap.analysis.parse.Received;
+import io.synap.analysis.store.IndexSettings;
 import io.synap.analysis.store.LogSettings;
 import io.synap.analysis.store.MeaningSettings;
 import io.synap.analysis.store.Problem;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Stores the commits of one source, and lets them fail. */
 final class FakeProject implements Destination {
@@ -32,6 +34,7 @@ final class FakeProject implements Destination {
                 0,
                 new MeaningSettings("", 0),
                 0,
+                new IndexSettings(Optional.empty(), 0, Duration.ZERO),
                 Duration.ZERO,
                 0,
                 0,

@@ -53,6 +53,15 @@ public record LogsConfig(
                 about = "Compressed, unprocessed lines of a project above which senders must wait or get 429.")
         long backlogBytesMax,
 
+        @Setting(value = "256mb", range = "0..64tb", about = "Free disk space below which the search index pauses.")
+        long indexFreeBytesMin,
+
+        @Setting(
+                value = "5000",
+                range = "1..600000",
+                about = "Time after which a search answers with a partial result.")
+        int searchTimeoutMillis,
+
         @Setting(
                 value = "64mb",
                 range = "1kb..1gb",

@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.analysis.store.IndexSettings;
 import io.synap.analysis.store.LogSettings;
 import io.synap.analysis.store.MeaningSettings;
 import io.synap.analysis.tail.Tails;
@@ -16,6 +17,7 @@ import io.synap.server.node.Node;
 import io.synap.server.source.SourceNetwork;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,12 +34,13 @@ public final class LogWiring implements AutoCloseable {
     private @Nullable Services services;
     private @Nullable EmbeddedEdge edge;
 
-    public LogWiring(LogsConfig config, Node node) {
+    /** @param data the data directory; empty without persistence */
+    public LogWiring(LogsConfig config, Node node, Optional<Path> data) {
         network = new SourceNetwork(node);
         service = new LogService(
                 node,
                 config.enabled(),
-                settings(config, node.budget().familiesMaxBytes()),
+                settings(config, node.budget().familiesMaxBytes(), data),
                 network,
                 config.uploadsMax(),
                 this::client);
@@ -48,13 +51,17 @@ public final class LogWiring implements AutoCloseable {
      *
      * @param roomsBytesMax the memory for rooms; 0 for no limit
      */
-    public static LogSettings settings(LogsConfig config, long roomsBytesMax) {
+    public static LogSettings settings(LogsConfig config, long roomsBytesMax, Optional<Path> data) {
         return new LogSettings(
                 config.workerThreads(),
                 new MeaningSettings(
                         config.modelFolder().orElse(""),
                         Math.min(config.vectorBytesMax(), Runtime.getRuntime().maxMemory() / 5)),
                 Math.min(config.memoryBytesMax(), Runtime.getRuntime().maxMemory() / 8 * 3),
+                new IndexSettings(
+                        data.map(folder -> folder.resolve("log-index")),
+                        config.indexFreeBytesMin(),
+                        Duration.ofMillis(config.searchTimeoutMillis())),
                 Duration.ofDays(config.retentionDays()),
                 roomsBytesMax == 0 ? config.retentionBytes() : Math.min(config.retentionBytes(), roomsBytesMax / 4),
                 config.backlogBytesMax(),

@@ -38,6 +38,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -112,7 +113,12 @@ public final class SynapServer {
         this.telemetry = new Telemetry(config.metrics(), config.persistence().dir());
         this.pubSub = PubSubWiring.start(config, storage.node().clock(), telemetry);
         this.rooms = RoomWiring.of(config, storage, telemetry);
-        this.logs = new LogWiring(config.logs(), storage.node());
+        this.logs = new LogWiring(
+                config.logs(),
+                storage.node(),
+                config.persistence().enabled()
+                        ? Optional.of(config.persistence().dir())
+                        : Optional.empty());
         this.vertx = EventLoops.start(config.server());
     }
 

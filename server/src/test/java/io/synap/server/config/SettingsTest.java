@@ -99,6 +99,8 @@ class SettingsTest {
                 7,
                 256 << 20,
                 16 << 20,
+                256 << 20,
+                5000,
                 64 << 20,
                 1 << 30,
                 8,
@@ -301,6 +303,8 @@ class SettingsTest {
         others.put("logs.retention_days", "0");
         others.put("logs.retention_bytes", "1gb");
         others.put("logs.backlog_bytes_max", "1mb");
+        others.put("logs.index_free_bytes_min", "1gb");
+        others.put("logs.search_timeout_millis", "100");
         others.put("logs.request_bytes_max", "1mb");
         others.put("logs.upload_bytes_max", "50mb");
         others.put("logs.uploads_max", "2");

@@ -61,6 +61,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -236,7 +237,7 @@ final class RunningServer implements AutoCloseable {
     }
 
     static LogWiring logs(Node node) {
-        return new LogWiring(SynapConfig.defaults().logs(), node);
+        return new LogWiring(SynapConfig.defaults().logs(), node, Optional.empty());
     }
 
     static Services services(

@@ -1,6 +1,7 @@
 package io.synap.server.logs;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.analysis.index.LogIndex;
 import io.synap.analysis.store.Json;
 import io.synap.analysis.store.LogStore;
 import io.synap.client.ClientOptions;
@@ -130,6 +131,10 @@ public final class LogServer implements AutoCloseable {
 
     public LogStore store() {
         return TestServer.logs(server).analysis().store();
+    }
+
+    public LogIndex index() {
+        return TestServer.logs(server).analysis().index();
     }
 
     /** A client in this process. */

@@ -1,0 +1,120 @@
+package io.synap.analysis.index;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.command.Listing;
+import io.synap.analysis.command.Request;
+import io.synap.analysis.records.RecordQuery;
+import io.synap.analysis.store.Json;
+import io.synap.analysis.store.LogStore;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** What a search looks for in the records of one project. Immutable. */
+public final class Criteria {
+    private static final long NANOS = 1_000_000;
+    private static final Set<String> BOUNDS = Set.of("gt", "gte", "lt", "lte");
+
+    final String project;
+    final long fromNanos;
+    /** Not included. */
+    final long toNanos;
+
+    final Condition condition;
+
+    Criteria(String project, long fromNanos, long toNanos, Condition condition) {
+        this.project = project;
+        this.fromNanos = fromNanos;
+        this.toNanos = toNanos;
+        this.condition = condition;
+    }
+
+    /**
+     * Reads {@code from}, {@code to}, {@code q}, {@code search} and the filters on records. Other arguments are ignored.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND, INVALID_ARGUMENT
+     */
+    public static Criteria of(LogStore store, String project, ObjectNode arguments) {
+        return of(store, project, arguments, true, List.of());
+    }
+
+    /**
+     * @param byText whether a record can pass by {@code q}
+     * @param patternIds a record can also pass by one of these patterns, in place of {@code q}
+     */
+    public static Criteria of(
+            LogStore store, String project, ObjectNode arguments, boolean byText, Collection<String> patternIds) {
+        Filters filters = new Filters(store.rooms(project));
+        var _ = RecordQuery.filter(arguments);
+        long from = Long.MIN_VALUE;
+        long to = Long.MAX_VALUE;
+        List<Condition> all = new ArrayList<>();
+        for (Map.Entry<String, JsonNode> each : arguments.properties()) {
+            String name = switch (each.getKey()) {
+                case "from" -> "time_ms__gte";
+                case "to" -> "time_ms__lt";
+                default -> each.getKey().contains("__") ? each.getKey() : each.getKey() + "__eq";
+            };
+            String field = name.substring(0, name.lastIndexOf("__"));
+            String operator = name.substring(field.length() + 2);
+            if (each.getValue().isNull()
+                    || !RecordQuery.FIELDS.has(field)
+                    || each.getKey().equals("project")) {
+                continue;
+            }
+            if (field.equals("time_ms") && BOUNDS.contains(operator)) {
+                long millis = Listing.millis(field, each.getValue().asText());
+                long nanos = nanos(millis, operator.equals("gt") || operator.equals("lte") ? 1 : 0);
+                from = operator.startsWith("g") ? Math.max(from, nanos) : from;
+                to = operator.startsWith("l") ? Math.min(to, nanos) : to;
+            } else {
+                all.add(filters.of(field, operator, each.getValue()));
+            }
+        }
+        if (from > to) {
+            throw Request.invalid("the range is backwards: from is later than to");
+        }
+        List<Condition> ways = new ArrayList<>();
+        if (byText) {
+            ways.add(TextQuery.parse(textOf(arguments), filters));
+        }
+        if (!patternIds.isEmpty()) {
+            ways.add(filters.ofPatterns(patternIds));
+        }
+        all.add(Condition.any(ways));
+        if (arguments.hasNonNull("search")) {
+            Stream.of(arguments.get("search").asText().split("\\s+"))
+                    .map(Phrase::hint)
+                    .forEach(all::add);
+            all.add(new Condition.Unindexed(
+                    RecordQuery.filter(Json.MAPPER.createObjectNode().set("search", arguments.get("search")))));
+        }
+        return new Criteria(project, from, to, new Condition.All(all));
+    }
+
+    /** The argument {@code q}; empty if there is none. */
+    public static String textOf(ObjectNode arguments) {
+        if (arguments.path("q").isContainerNode()) {
+            throw Request.invalid("q must be a string");
+        }
+        return arguments.path("q").asText("");
+    }
+
+    private static long nanos(long millis, int later) {
+        return (Math.clamp(millis, Long.MIN_VALUE / NANOS, Long.MAX_VALUE / NANOS - 1) + later) * NANOS;
+    }
+
+    /** {@link Long#MIN_VALUE} if there is no bound. */
+    public long fromNanos() {
+        return fromNanos;
+    }
+
+    /** {@link Long#MAX_VALUE} if there is no bound. */
+    public long toNanos() {
+        return toNanos;
+    }
+}

@@ -1,0 +1,111 @@
+package io.synap.analysis.index;
+
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/** Where searches and the {@link Feeder} meet: what they wait for, and what it has published. Thread-safe. */
+final class Demand {
+    private final Set<String> wanted = new HashSet<>();
+    private View view = View.NONE;
+    private IndexStatus status = new IndexStatus(IndexStatus.State.STARTING, "", 0, "");
+    private long published;
+    private boolean isSuspect;
+    private boolean closed;
+
+    /** Asks for a view that is good enough, and returns the present one after this time. It must be closed. */
+    synchronized View view(String project, Predicate<View> isGood, Duration wait) {
+        if (!isGood.test(view)) {
+            long start = System.nanoTime();
+            do {
+                // The feeder takes the wish when it starts a turn, and one turn may not be enough.
+                if (wanted.add(project)) {
+                    notifyAll();
+                }
+                long seen = published;
+                waitUntil(() -> published != seen || isPaused(), wait.toNanos() - (System.nanoTime() - start));
+            } while (!isGood.test(view) && !isPaused() && !isStopped() && System.nanoTime() - start < wait.toNanos());
+        }
+        return view.retain();
+    }
+
+    private boolean isPaused() {
+        return status.state() == IndexStatus.State.PAUSED;
+    }
+
+    private boolean isStopped() {
+        return closed || Thread.currentThread().isInterrupted();
+    }
+
+    synchronized IndexStatus status() {
+        return status;
+    }
+
+    /** A search has failed in a way that damaged files would explain. */
+    synchronized void suspect() {
+        isSuspect = true;
+        notifyAll();
+    }
+
+    synchronized boolean takeSuspicion() {
+        boolean was = isSuspect;
+        isSuspect = false;
+        return was;
+    }
+
+    synchronized Set<String> takeWanted() {
+        Set<String> taken = Set.copyOf(wanted);
+        wanted.clear();
+        return taken;
+    }
+
+    synchronized void report(IndexStatus next) {
+        if (!next.equals(status)) {
+            status = next;
+            notifyAll();
+        }
+    }
+
+    /** Takes over the reference. */
+    void publish(View next) {
+        View before;
+        synchronized (this) {
+            before = view;
+            view = next;
+            published++;
+            notifyAll();
+        }
+        before.close();
+    }
+
+    /** Waits for work; false if the feeder must end. */
+    synchronized boolean await(long nanos) {
+        waitUntil(() -> !wanted.isEmpty() || isSuspect, nanos);
+        return !isStopped();
+    }
+
+    synchronized void pause(Duration time) {
+        waitUntil(() -> false, time.toNanos());
+    }
+
+    private void waitUntil(BooleanSupplier condition, long nanos) {
+        long start = System.nanoTime();
+        try {
+            for (long left = nanos;
+                    left > 0 && !closed && !condition.getAsBoolean();
+                    left = nanos - (System.nanoTime() - start)) {
+                TimeUnit.NANOSECONDS.timedWait(this, left);
+            }
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    synchronized void close() {
+        closed = true;
+        notifyAll();
+    }
+}

@@ -1,0 +1,337 @@
+package io.synap.analysis.index;
+
+import io.synap.analysis.index.IndexStatus.State;
+import io.synap.analysis.store.IndexSettings;
+import io.synap.analysis.store.LogStore;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.codec.Codec;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.room.RoomInfo;
+import io.synap.protocol.error.ErrorCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.lucene.index.DirectoryReader;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The thread that keeps the index as the rooms are. It looks at all rooms every few seconds, and at once at a project that a
+ * search waits for. The index is opened when there is a project. Thread-safe.
+ */
+final class Feeder implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Feeder.class);
+
+    private static final Duration SWEEP_PAUSE = Duration.ofSeconds(2);
+    /** With many projects the pause is so many times as long as listing them takes. */
+    private static final int PAUSE_FACTOR = 100;
+
+    private static final Duration PUBLISH_PAUSE = Duration.ofSeconds(5);
+    private static final Duration COMMIT_PAUSE = Duration.ofSeconds(30);
+    private static final Duration RETRY_PAUSE_MAX = Duration.ofMinutes(1);
+
+    private final LogStore store;
+    private final Demand demand = new Demand();
+    private final Thread thread =
+            Thread.ofPlatform().name("synap-logs-index").daemon().unstarted(this::run);
+    private final Instant started;
+
+    // Confined to the thread.
+    private final Map<String, ProjectFeed> feeds = new HashMap<>();
+    /** The rooms with work, by project. */
+    private final Map<String, RoomInfo> behind = new LinkedHashMap<>();
+
+    private @Nullable Path temporary;
+    private @Nullable IndexFiles files;
+    private boolean rebuilds;
+    private boolean isPublished = true;
+    private boolean isCommitted = true;
+    private long sweepNanos = System.nanoTime();
+    private long publishedNanos;
+    private long committedNanos;
+    private Duration retryPause = Duration.ZERO;
+
+    Feeder(LogStore store) {
+        this.store = store;
+        this.started = Instant.ofEpochMilli(store.clock().millis());
+    }
+
+    Demand start() {
+        thread.start();
+        return demand;
+    }
+
+    private void run() {
+        while (demand.await(behind.isEmpty() ? sweepNanos - System.nanoTime() : 0)) {
+            try {
+                round();
+                retryPause = Duration.ZERO;
+            } catch (SynapClientException unavailable) {
+                // Without a leader, for example. Each step has left the positions as the documents are.
+                LOG.debug("the search index cannot read the rooms", unavailable);
+                behind.clear();
+                demand.pause(Duration.ofSeconds(1));
+            } catch (IOException | RuntimeException | VirtualMachineError failure) {
+                failed(failure);
+            }
+        }
+        finish();
+    }
+
+    private void round() throws IOException {
+        Set<String> wanted = demand.takeWanted();
+        if (System.nanoTime() - sweepNanos >= 0) {
+            sweep();
+        }
+        wanted.forEach(this::look);
+        if (files == null && behind.isEmpty() && !hasStoredIndex()) {
+            return;
+        }
+        IndexFiles open = files == null ? open() : files;
+        open.ensureOpen();
+        if (demand.takeSuspicion()) {
+            open.check();
+        }
+        boolean adds =
+                Files.getFileStore(folder()).getUsableSpace() >= settings().freeBytesMin();
+        // One other project a round, so that searches do not wait for many, and cannot hold them up.
+        Set<String> turns = new LinkedHashSet<>(wanted);
+        behind.keySet().stream().findFirst().ifPresent(turns::add);
+        for (String project : turns) {
+            step(open, project, adds);
+        }
+        rebuilds &= !adds || !behind.isEmpty();
+        boolean endsRebuild = !rebuilds && demand.status().state() == State.REBUILDING;
+        if (!isPublished && (!wanted.isEmpty() || endsRebuild || isOver(publishedNanos, PUBLISH_PAUSE))) {
+            publish(open);
+        }
+        report(adds);
+        if (!isCommitted && isOver(committedNanos, COMMIT_PAUSE)) {
+            open.commit();
+            isCommitted = true;
+            committedNanos = System.nanoTime();
+        }
+    }
+
+    private static boolean isOver(long sinceNanos, Duration time) {
+        return System.nanoTime() - sinceNanos >= time.toNanos();
+    }
+
+    private void sweep() throws IOException {
+        long start = System.nanoTime();
+        Set<String> projects = new HashSet<>();
+        store.client()
+                .rooms(Codec.bytes())
+                .blocking()
+                .list(ProjectRooms.RECORDS)
+                .forEach(room -> {
+                    String project = room.room().substring(ProjectRooms.RECORDS.length());
+                    projects.add(project);
+                    note(project, room);
+                });
+        long end = System.nanoTime();
+        sweepNanos = end + Math.clamp((end - start) * PAUSE_FACTOR, SWEEP_PAUSE.toNanos(), COMMIT_PAUSE.toNanos());
+        feeds.keySet().retainAll(projects);
+        behind.keySet().retainAll(projects);
+        long batches = 0;
+        if (files != null) {
+            for (String project : List.copyOf(files.positions.keySet())) {
+                if (!projects.contains(project)) {
+                    files.delete(project);
+                    changed();
+                }
+            }
+            for (Map.Entry<String, RoomInfo> each : behind.entrySet()) {
+                batches += files.positions
+                        .getOrDefault(each.getKey(), Position.NONE)
+                        .behind(each.getValue());
+            }
+        }
+        store.counters().indexBehindBatches.set(batches);
+    }
+
+    private void look(String project) {
+        ProjectRooms rooms = new ProjectRooms(store.client(), project);
+        ProjectRooms.unless(
+                ErrorCode.ROOM_NOT_FOUND, () -> note(project, rooms.rooms().info(rooms.records())));
+    }
+
+    private void note(String project, RoomInfo room) {
+        if (!feeds.containsKey(project) || feeds.get(project).hasWork(room)) {
+            behind.put(project, room);
+        }
+    }
+
+    private void step(IndexFiles open, String project, boolean adds) throws IOException {
+        if (behind.remove(project) == null) {
+            return;
+        }
+        ProjectFeed feed = feeds.containsKey(project) ? feeds.get(project) : new ProjectFeed(store, project);
+        changed();
+        try {
+            RoomInfo room = feed.step(open, adds);
+            feeds.put(project, feed);
+            if (adds && feed.hasWork(room)) {
+                behind.put(project, room);
+            }
+        } catch (SynapClientException failed) {
+            if (!failed.is(ErrorCode.ROOM_NOT_FOUND)) {
+                throw failed;
+            }
+        }
+    }
+
+    private void changed() {
+        isPublished = false;
+        isCommitted = false;
+    }
+
+    private void publish(IndexFiles open) throws IOException {
+        DirectoryReader reader = open.refresh();
+        Map<String, Position> compared = new HashMap<>(open.positions);
+        compared.keySet().retainAll(feeds.keySet());
+        store.counters().indexBytes.set(IndexFiles.bytesOf(reader));
+        demand.publish(new View(reader, compared).retain());
+        isPublished = true;
+        publishedNanos = System.nanoTime();
+    }
+
+    private void report(boolean adds) {
+        IndexStatus before = demand.status();
+        IndexStatus next = !adds
+                ? before.with(State.PAUSED, "the disk has less free space than logs.index_free_bytes_min")
+                : rebuilds ? before.with(State.REBUILDING, before.rebuiltReason()) : before.with(State.READY, "");
+        if (next.state() == State.READY && before.state() != State.READY && before.state() != State.STARTING) {
+            LOG.info("the search index follows the records again");
+        }
+        report(next);
+    }
+
+    private void report(IndexStatus next) {
+        if (next.state() == State.PAUSED && !next.equals(demand.status())) {
+            LOG.warn("the search index is paused: {}", next.reason());
+        }
+        store.counters().indexPaused.set(next.state() == State.PAUSED ? 1 : 0);
+        demand.report(next);
+    }
+
+    private IndexSettings settings() {
+        return store.settings().index();
+    }
+
+    /** The last project can be removed just before the server stops. */
+    private boolean hasStoredIndex() {
+        return settings().folder().filter(Files::isDirectory).isPresent();
+    }
+
+    private Path folder() throws IOException {
+        if (settings().folder().isPresent()) {
+            return settings().folder().get();
+        }
+        if (temporary == null) {
+            temporary = Files.createTempDirectory("synap-log-index");
+        }
+        return temporary;
+    }
+
+    private IndexFiles open() throws IOException {
+        IndexFiles open = new IndexFiles(folder());
+        files = open;
+        boolean hadRecords = committedNanos != 0
+                || behind.values().stream()
+                        .anyMatch(room -> room.oldest().filter(started::isAfter).isPresent());
+        if (open.isNew() && hadRecords && !rebuilds) {
+            rebuild("the index was missing");
+        }
+        committedNanos = System.nanoTime();
+        changed();
+        return open;
+    }
+
+    private void rebuild(String reason) {
+        rebuilds = true;
+        store.counters().indexRebuilds.increment();
+        report(new IndexStatus(State.REBUILDING, reason, store.clock().millis(), reason));
+    }
+
+    /** Closes the index. The next round opens its last commit, and finds out whether that is damaged. */
+    private void failed(Throwable failure) {
+        try {
+            closeFiles();
+            if (failure instanceof IndexFiles.Damaged) {
+                demand.publish(View.NONE);
+                LOG.warn("the search index is damaged, and is rebuilt from the records: {}", failure.getMessage());
+                IndexFiles.delete(folder());
+                rebuild("the index was damaged");
+            } else {
+                pause(failure);
+            }
+        } catch (IOException | RuntimeException further) {
+            further.addSuppressed(failure);
+            pause(further);
+        }
+        demand.pause(retryPause);
+        retryPause = Collections.min(List.of(retryPause.multipliedBy(2).plusSeconds(1), RETRY_PAUSE_MAX));
+    }
+
+    private void pause(Throwable failure) {
+        // The reason reaches all who may search, so only the log has the names of files.
+        LOG.warn("the search index cannot be written: {}", failure.toString());
+        LOG.debug("the failure of the search index", failure);
+        report(demand.status().with(State.PAUSED, "its files cannot be written; the server's log has the cause"));
+    }
+
+    private void closeFiles() throws IOException {
+        IndexFiles open = files;
+        files = null;
+        feeds.clear();
+        behind.clear();
+        sweepNanos = System.nanoTime();
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    private void finish() {
+        demand.publish(View.NONE);
+        try {
+            try {
+                if (files != null && temporary == null && !isCommitted) {
+                    files.commit();
+                }
+            } finally {
+                closeFiles();
+            }
+            if (temporary != null) {
+                IndexFiles.delete(temporary);
+                Files.deleteIfExists(temporary);
+            }
+        } catch (IOException | RuntimeException failed) {
+            LOG.warn(
+                    "the search index was not stored; the next start continues from its last commit: {}",
+                    failed.toString());
+        }
+    }
+
+    /** Waits until the index is stored. The thread is not interrupted, because that would close Lucene's files. */
+    @Override
+    public void close() {
+        demand.close();
+        try {
+            thread.join();
+        } catch (InterruptedException hurried) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,13 @@
+package io.synap.analysis.index;
+
+import java.util.Comparator;
+
+/**
+ * The place of a record in the order of time. It stays valid when the index is rebuilt. Immutable.
+ *
+ * @param place in the room; it orders the records of the same time
+ */
+public record Hit(long timeNanos, long place) {
+    static final Comparator<Hit> ASCENDING =
+            Comparator.comparingLong(Hit::timeNanos).thenComparingLong(Hit::place);
+}

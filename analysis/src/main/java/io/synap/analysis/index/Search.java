@@ -1,0 +1,318 @@
+package io.synap.analysis.index;
+
+import io.synap.analysis.command.Listing;
+import io.synap.analysis.command.Request;
+import io.synap.analysis.records.RecordQuery;
+import io.synap.analysis.records.RecordQuery.Found;
+import io.synap.analysis.store.ProjectRooms;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.lucene.index.DirectoryReader;
+import org.apache.lucene.index.DocValuesSkipper;
+import org.apache.lucene.index.LeafReaderContext;
+import org.apache.lucene.index.NumericDocValues;
+import org.apache.lucene.index.Term;
+import org.apache.lucene.util.Bits;
+import org.apache.lucene.util.FixedBitSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One search, over the index as it was at its start. If its time is over or the index is damaged, a method returns early and the
+ * search {@link #isPartial}. Confined to one thread, which may wait. It must be closed.
+ */
+public final class Search implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Search.class);
+
+    /** Is given records that are counted, in no order. */
+    public interface Counter {
+        /** @param bytes of the body */
+        void add(long timeNanos, long bytes);
+    }
+
+    /** Is given the records in the order of their times. */
+    public interface Reader {
+        /** Returns whether it wants more. */
+        boolean read(Found record, Hit hit);
+    }
+
+    private interface Work {
+        void run() throws IOException;
+    }
+
+    /** A segment with the documents that can pass, which are found when they are first needed. */
+    final class Part {
+        final Segment segment;
+        private Condition.@Nullable Match match;
+
+        private Part(Segment segment) {
+            this.segment = segment;
+        }
+
+        Condition.Match match() throws IOException {
+            segment.checkTime();
+            if (match == null) {
+                match = criteria.condition.match(segment, scope(segment));
+            }
+            return match;
+        }
+    }
+
+    private final Criteria criteria;
+    private final Demand demand;
+    private final View view;
+    private final Position position;
+    private final Set<String> hidden;
+    private final Lag lag;
+    private final Fetcher fetcher;
+    private final long deadlineNanos;
+    private final List<Part> parts = new ArrayList<>();
+    private boolean isLate;
+    private boolean isDamaged;
+    private @Nullable Hit reached;
+
+    /** What a search sees of its project: the range of events, and the files that are deleted softly. */
+    record Scope(ProjectRooms rooms, Position position, Set<String> hidden, Lag lag) {}
+
+    Search(Criteria criteria, Demand demand, View view, Scope scope, long deadlineNanos) {
+        this.criteria = criteria;
+        this.demand = demand;
+        this.view = view;
+        this.position = scope.position();
+        this.hidden = scope.hidden();
+        this.lag = scope.lag();
+        this.fetcher = new Fetcher(scope.rooms());
+        this.deadlineNanos = deadlineNanos;
+        guarded(this::findParts);
+    }
+
+    private void findParts() throws IOException {
+        DirectoryReader reader = view.reader();
+        if (reader == null || position.next() <= position.first() || criteria.fromNanos >= criteria.toNanos) {
+            return;
+        }
+        Term project = new Term(Documents.KEYS, Documents.key(Documents.PROJECT, criteria.project));
+        // The newest first, so that a partial count has those.
+        for (LeafReaderContext leaf : reader.leaves().reversed()) {
+            DocValuesSkipper times = leaf.reader().getDocValuesSkipper(Documents.TIME);
+            if (times.maxValue() >= criteria.fromNanos
+                    && times.minValue() < criteria.toNanos
+                    && leaf.reader().docFreq(project) > 0) {
+                parts.add(new Part(new Segment(leaf.reader(), deadlineNanos)));
+            }
+        }
+    }
+
+    /** The documents of the project in the range of time. */
+    private FixedBitSet scope(Segment segment) throws IOException {
+        FixedBitSet all = segment.none();
+        all.set(0, all.length());
+        Bits live = segment.reader.getLiveDocs();
+        if (live != null) {
+            live.applyMask(all, 0);
+        }
+        all = segment.withKey(Documents.PROJECT, criteria.project, all);
+        segment.keepRange(Documents.TIME, criteria.fromNanos, criteria.toNanos - 1, all);
+        segment.keepRange(Documents.PLACE, position.first() * Documents.PLACES, Long.MAX_VALUE, all);
+        for (String file : hidden) {
+            all.andNot(segment.withKey("source", file, all));
+        }
+        return all;
+    }
+
+    private void guarded(Work work) {
+        try {
+            work.run();
+        } catch (Segment.Late late) {
+            isLate = true;
+        } catch (IOException | InternalError unreadable) {
+            damaged(unreadable);
+        } catch (RuntimeException failed) {
+            // Damaged files can make Lucene fail in any way. It never calls the code of the caller.
+            if (Stream.of(failed.getStackTrace())
+                            .noneMatch(frame -> frame.getClassName().startsWith("org.apache.lucene."))
+                    && !(failed instanceof IndexOutOfBoundsException)) {
+                throw failed;
+            }
+            damaged(failed);
+        }
+    }
+
+    private void damaged(Throwable failure) {
+        LOG.warn("a search has failed, so the index is checked", failure);
+        isDamaged = true;
+        demand.suspect();
+    }
+
+    public Lag lag() {
+        return isDamaged
+                ? new Lag(
+                        lag.status().with(IndexStatus.State.STARTING, "the index cannot be read, and is checked"),
+                        lag.batches(),
+                        lag.millis())
+                : lag;
+    }
+
+    /** Whether its time was over before it had examined all records. */
+    public boolean isLate() {
+        return isLate;
+    }
+
+    /** Whether records can be missing for another reason than the usual delay of the index. */
+    public boolean isPartial() {
+        return isLate || isDamaged || (lag.batches() > 0 && lag.status().state() != IndexStatus.State.READY);
+    }
+
+    /** The last record that {@link #read} has examined; null if there is none. */
+    public @Nullable Hit reached() {
+        return reached;
+    }
+
+    /** @param after null to start with the first record */
+    public void read(boolean newestFirst, @Nullable Hit after, Reader reader) {
+        guarded(() -> {
+            TimeOrder order = new TimeOrder(parts, newestFirst, after);
+            for (TimeOrder.Block block = order.next(); block != null; block = order.next()) {
+                boolean isUnsure = block.part.match().unsure().get(block.document());
+                Found record = fetcher.get(block.hit.place());
+                reached = block.hit;
+                if (record != null
+                        && (!isUnsure || criteria.condition.test(record))
+                        && !reader.read(record, block.hit)) {
+                    return;
+                }
+            }
+        });
+    }
+
+    public long count() {
+        long[] count = {0};
+        guarded(() -> {
+            for (Part part : parts) {
+                count[0] += part.match().sure().cardinality();
+                readEach(part, part.match().unsure(), record -> count[0]++);
+            }
+        });
+        return count[0];
+    }
+
+    /** The earliest and the latest time, as far as the index knows; empty if nothing can be found. */
+    public Optional<long[]> span() {
+        long[] span = {Long.MAX_VALUE, Long.MIN_VALUE};
+        guarded(() -> {
+            for (boolean newestFirst : List.of(false, true)) {
+                TimeOrder.Block first = new TimeOrder(parts, newestFirst, null).next();
+                if (first != null) {
+                    span[0] = Math.min(span[0], first.hit.timeNanos());
+                    span[1] = Math.max(span[1], first.hit.timeNanos());
+                }
+            }
+        });
+        return span[0] <= span[1] ? Optional.of(span) : Optional.empty();
+    }
+
+    /**
+     * Counts the records by the value of a field.
+     *
+     * @param counters gets an empty text for no value, and can be asked several times for a value
+     * @throws SynapException INVALID_ARGUMENT if records have no such field
+     */
+    public void countBy(String field, Function<String, Counter> counters) {
+        if (!Documents.isIndexed(field)) {
+            throw Request.invalid("'" + field + "' is no field to group by; use " + String.join(", ", Documents.FIELDS)
+                    + " or " + Listing.ATTRIBUTES + "NAME");
+        }
+        countBy(field, record -> RecordQuery.FIELDS.textOf(field, record), counters);
+    }
+
+    /** Counts the records by the labels of their streams. */
+    public void countByStream(Function<SortedMap<String, String>, Counter> counters) {
+        countBy(
+                Documents.STREAM,
+                record -> Documents.streamOf(record.labels()),
+                stream -> counters.apply(Documents.labelsOf(stream)));
+    }
+
+    private void countBy(String key, Function<Found, String> valueOf, Function<String, Counter> counters) {
+        guarded(() -> {
+            for (Part part : parts) {
+                Segment segment = part.segment;
+                FixedBitSet unsure =
+                        Condition.Value.unindexed(segment, key, part.match().possible());
+                unsure.or(part.match().unsure());
+                FixedBitSet left = part.match().possible().clone();
+                left.andNot(unsure);
+                if (!left.scanIsEmpty()) {
+                    countIndexed(segment, key, left, counters);
+                }
+                readEach(
+                        part,
+                        unsure,
+                        record -> counters.apply(valueOf.apply(record))
+                                .add(record.timeNanos(), Documents.bytesOf(record)));
+            }
+        });
+    }
+
+    private static void countIndexed(Segment segment, String key, FixedBitSet left, Function<String, Counter> counters)
+            throws IOException {
+        segment.values(key, (value, term) -> {
+            Group group = new Group(segment, () -> counters.apply(value.utf8ToString()));
+            segment.documents(term, left, document -> {
+                left.clear(document);
+                group.add(document);
+            });
+        });
+        Group without = new Group(segment, () -> counters.apply(""));
+        for (int at = Segment.next(left, 0); at < left.length(); at = Segment.next(left, at + 1)) {
+            without.add(at);
+        }
+    }
+
+    /** The documents with one value. A value that has none costs nothing. */
+    private static final class Group {
+        private record Open(Counter counter, NumericDocValues times, NumericDocValues bytes) {}
+
+        private final Segment segment;
+        private final Supplier<Counter> counter;
+        private @Nullable Open open;
+
+        Group(Segment segment, Supplier<Counter> counter) {
+            this.segment = segment;
+            this.counter = counter;
+        }
+
+        void add(int document) throws IOException {
+            if (open == null) {
+                open = new Open(counter.get(), segment.numbers(Documents.TIME), segment.numbers(Documents.BYTES));
+            }
+            open.counter().add(Segment.number(open.times(), document), Segment.number(open.bytes(), document));
+        }
+    }
+
+    /** Reads the records of some documents, and gives those that pass. */
+    private void readEach(Part part, FixedBitSet documents, Consumer<Found> passing) throws IOException {
+        NumericDocValues places = part.segment.numbers(Documents.PLACE);
+        for (int at = Segment.next(documents, 0); at < documents.length(); at = Segment.next(documents, at + 1)) {
+            part.segment.checkTime();
+            Found record = fetcher.get(Segment.number(places, at));
+            if (record != null && criteria.condition.test(record)) {
+                passing.accept(record);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        view.close();
+    }
+}

@@ -1,0 +1,215 @@
+package io.synap.analysis.index;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.synap.analysis.command.Request;
+import io.synap.analysis.records.RecordQuery;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the text of a search: words, phrases in quotes, {@code *} at either end, {@code field:value}, and AND, OR, NOT or a
+ * minus sign with parentheses. Confined to one thread.
+ */
+final class TextQuery {
+    private static final int CHARS_MAX = 2000;
+    private static final int TERMS_MAX = 64;
+    private static final int DEPTH_MAX = 16;
+
+    /** A colon in a time, a URL, an IPv6 address or after the name of a class starts no value. */
+    private static final Pattern FIELD = Pattern.compile(
+            "(?![0-9a-f]{1,4}:[0-9a-f]{0,4}:)([a-z_]+|attributes\\.[^\\s:()\"]+):(>=|<=|>|<)?(?=[^\\s/:)])");
+
+    private static final Map<String, String> COMPARISONS = Map.of(">=", "gte", "<=", "lte", ">", "gt", "<", "lt");
+
+    /** A text with the stars at its ends. */
+    private record Term(String text, boolean openStart, boolean openEnd) {}
+
+    private final String text;
+    private final Filters filters;
+    private int at;
+    private int terms;
+
+    private TextQuery(String text, Filters filters) {
+        this.text = text;
+        this.filters = filters;
+    }
+
+    /** @throws SynapException INVALID_ARGUMENT, with the position */
+    static Condition parse(String text, Filters filters) {
+        if (text.length() > CHARS_MAX) {
+            throw Request.invalid("q has at most " + CHARS_MAX + " characters");
+        }
+        if (text.isBlank() || text.strip().equals("*")) {
+            return new Condition.All(List.of());
+        }
+        TextQuery query = new TextQuery(text, filters);
+        Condition all = query.alternatives(0);
+        if (query.at < text.length()) {
+            throw query.error(query.at, "this parenthesis closes nothing");
+        }
+        return all;
+    }
+
+    private Condition alternatives(int depth) {
+        List<Condition> parts = new ArrayList<>();
+        do {
+            parts.add(sequence(depth));
+        } while (takes("OR"));
+        return parts.size() == 1 ? parts.getFirst() : Condition.any(parts);
+    }
+
+    private Condition sequence(int depth) {
+        List<Condition> parts = new ArrayList<>();
+        do {
+            parts.add(single(depth));
+        } while (takes("AND") || !(isAtEnd() || isAt("OR")));
+        return parts.size() == 1 ? parts.getFirst() : new Condition.All(parts);
+    }
+
+    private Condition single(int depth) {
+        if (isAtEnd() || isAt("OR") || isAt("AND")) {
+            throw error(at, "a word or a phrase is missing");
+        }
+        int start = at;
+        if (depth > DEPTH_MAX || ++terms > TERMS_MAX) {
+            throw error(start, "a query has at most " + TERMS_MAX + " parts, nested " + DEPTH_MAX + " deep");
+        }
+        if (takes("NOT") || takesMinus()) {
+            return new Condition.Not(single(depth + 1));
+        }
+        if (takes('(')) {
+            Condition inner = alternatives(depth + 1);
+            if (!takes(')')) {
+                throw error(start, "this parenthesis is not closed");
+            }
+            return inner;
+        }
+        Matcher field = FIELD.matcher(text).region(at, text.length());
+        if (!field.lookingAt()) {
+            return phrase(term(), start);
+        }
+        at = field.end();
+        if (text.charAt(at) == '(') {
+            throw error(at, "a field takes one value; write (level:warn OR level:error)");
+        }
+        return field(field.group(1), field.group(2), term(), start);
+    }
+
+    /** An option such as --force and a negative number are words. */
+    private boolean takesMinus() {
+        char next = at + 1 < text.length() ? text.charAt(at + 1) : ' ';
+        return next != '-' && !Character.isWhitespace(next) && !Character.isDigit(next) && takes('-');
+    }
+
+    private Condition phrase(Term term, int start) {
+        Optional<Phrase> words = Phrase.of(term.text(), term.openStart(), term.openEnd());
+        if (term.text().isEmpty()) {
+            throw error(start, "a word or a phrase is missing");
+        }
+        // The index has no punctuation.
+        return words.isPresent()
+                ? words.get()
+                : new Condition.Unindexed(record -> record.entry().body().contains(term.text()));
+    }
+
+    private Condition field(String name, @Nullable String comparison, Term value, int start) {
+        if (!RecordQuery.FIELDS.has(name)) {
+            throw error(
+                    start,
+                    "'" + name + "' is no field; write attributes." + name
+                            + " for an attribute, or put the text in quotes");
+        }
+        if (comparison == null && (name.equals("body") || name.equals("message"))) {
+            Condition words = phrase(value, start);
+            return name.equals("message") && words instanceof Phrase phrase
+                    ? new Condition.All(List.of(
+                            Phrase.hint(value.text()),
+                            new Condition.Unindexed(
+                                    record -> phrase.isIn(record.entry().message()))))
+                    : words;
+        }
+        String operator = comparison == null ? "eq" : COMPARISONS.getOrDefault(comparison, "");
+        String argument = value.text();
+        if (comparison == null && (value.openStart() || value.openEnd())) {
+            operator = argument.isEmpty() ? "isnotnull" : "like";
+            argument = argument.isEmpty()
+                    ? ""
+                    : (value.openStart() ? "%" : "")
+                            + argument.replaceAll("[%_\\\\]", "\\\\$0")
+                            + (value.openEnd() ? "%" : "");
+        }
+        try {
+            return filters.of(name, operator, TextNode.valueOf(argument));
+        } catch (SynapException refused) {
+            throw error(start, String.valueOf(refused.getMessage()));
+        }
+    }
+
+    private Term term() {
+        boolean openStart = takes('*');
+        int start = at;
+        if (takes('"')) {
+            StringBuilder quoted = new StringBuilder();
+            while (!takes('"')) {
+                at += text.startsWith("\\\"", at) || text.startsWith("\\\\", at) ? 1 : 0;
+                if (at >= text.length()) {
+                    throw error(start, "this quotation mark is not closed");
+                }
+                quoted.append(text.charAt(at++));
+            }
+            return new Term(quoted.toString(), openStart, takes('*'));
+        }
+        // Parentheses that a word opens are part of it, as in run(Main.java:17).
+        for (int open = 0; at < text.length() && !Character.isWhitespace(text.charAt(at)); at++) {
+            open += text.charAt(at) == '(' ? 1 : text.charAt(at) == ')' ? -1 : 0;
+            if (open < 0) {
+                break;
+            }
+        }
+        String word = text.substring(start, at);
+        int star = word.indexOf('*');
+        if (star >= 0 && star < word.length() - 1) {
+            throw error(start + star, "a star can only be at the start or the end of a word");
+        }
+        return new Term(star < 0 ? word : word.substring(0, star), openStart, star >= 0);
+    }
+
+    private boolean isAtEnd() {
+        while (at < text.length() && Character.isWhitespace(text.charAt(at))) {
+            at++;
+        }
+        return at == text.length() || text.charAt(at) == ')';
+    }
+
+    private boolean isAt(String operator) {
+        if (isAtEnd() || !text.startsWith(operator, at)) {
+            return false;
+        }
+        int end = at + operator.length();
+        return end == text.length()
+                || Character.isWhitespace(text.charAt(end))
+                || "()\"".indexOf(text.charAt(end)) >= 0;
+    }
+
+    private boolean takes(String operator) {
+        boolean isThere = isAt(operator);
+        at += isThere ? operator.length() : 0;
+        return isThere;
+    }
+
+    private boolean takes(char wanted) {
+        boolean isThere = at < text.length() && text.charAt(at) == wanted;
+        at += isThere ? 1 : 0;
+        return isThere;
+    }
+
+    private SynapException error(int index, String message) {
+        return Request.invalid("q, position " + (text.codePointCount(0, index) + 1) + ": " + message);
+    }
+}

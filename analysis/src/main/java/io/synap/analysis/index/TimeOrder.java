@@ -1,0 +1,119 @@
+package io.synap.analysis.index;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import org.apache.lucene.index.DocValuesSkipper;
+import org.apache.lucene.index.NumericDocValues;
+import org.apache.lucene.util.FixedBitSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives the documents that a search can find in the order of their times. The index knows the earliest and the latest time of
+ * each block of documents, so a block is examined only when the order reaches it. Confined to one thread.
+ */
+final class TimeOrder {
+    private static final int BLOCK_DOCUMENTS = 4096;
+
+    /** A part of a segment, with its next document. */
+    static final class Block {
+        final Search.Part part;
+        private final int start;
+        private final int end;
+        /** Until the block is examined, a hit that is before all its documents. */
+        Hit hit;
+
+        /** The documents in the order, counted from the start. */
+        private short @Nullable [] sorted;
+
+        private int next;
+
+        private Block(Search.Part part, int start, int end, Hit hit) {
+            this.part = part;
+            this.start = start;
+            this.end = end;
+            this.hit = hit;
+        }
+
+        int document() {
+            return start + Objects.requireNonNull(sorted)[next];
+        }
+    }
+
+    private record Candidate(Hit hit, int document) {}
+
+    private final Comparator<Hit> order;
+    private final @Nullable Hit after;
+    private final Queue<Block> blocks;
+    private @Nullable Block current;
+
+    TimeOrder(List<Search.Part> parts, boolean newestFirst, @Nullable Hit after) throws IOException {
+        this.order = newestFirst ? Hit.ASCENDING.reversed() : Hit.ASCENDING;
+        this.after = after;
+        blocks = new PriorityQueue<>(Comparator.comparing(block -> block.hit, order));
+        for (Search.Part part : parts) {
+            DocValuesSkipper times = part.segment.reader.getDocValuesSkipper(Documents.TIME);
+            for (int start = 0, end; start < part.segment.reader.maxDoc(); start = end) {
+                if (start > times.maxDocID(0)) {
+                    times.advance(start);
+                }
+                end = Math.min(times.maxDocID(0) + 1, start + BLOCK_DOCUMENTS);
+                Hit earliest = new Hit(times.minValue(0), Long.MIN_VALUE);
+                Hit latest = new Hit(times.maxValue(0), Long.MAX_VALUE);
+                if (isAhead(newestFirst ? earliest : latest)) {
+                    blocks.add(new Block(part, start, end, newestFirst ? latest : earliest));
+                }
+            }
+        }
+    }
+
+    private boolean isAhead(Hit hit) {
+        return after == null || order.compare(hit, after) > 0;
+    }
+
+    /** The block whose document is the next one; null at the end. */
+    @Nullable
+    Block next() throws IOException {
+        if (current != null) {
+            current.next++;
+            enqueue(current);
+        }
+        for (current = blocks.poll(); current != null && current.sorted == null; current = blocks.poll()) {
+            sort(current);
+            enqueue(current);
+        }
+        return current;
+    }
+
+    private void sort(Block block) throws IOException {
+        FixedBitSet possible = block.part.match().possible();
+        NumericDocValues times = block.part.segment.numbers(Documents.TIME);
+        NumericDocValues places = block.part.segment.numbers(Documents.PLACE);
+        List<Candidate> all = new ArrayList<>();
+        for (int at = Segment.next(possible, block.start); at < block.end; at = Segment.next(possible, at + 1)) {
+            Hit hit = new Hit(Segment.number(times, at), Segment.number(places, at));
+            if (isAhead(hit)) {
+                all.add(new Candidate(hit, at));
+            }
+        }
+        all.sort(Comparator.comparing(Candidate::hit, order));
+        short[] sorted = new short[all.size()];
+        for (int i = 0; i < sorted.length; i++) {
+            sorted[i] = (short) (all.get(i).document() - block.start);
+        }
+        block.sorted = sorted;
+    }
+
+    private void enqueue(Block block) throws IOException {
+        if (block.next < Objects.requireNonNull(block.sorted).length) {
+            block.hit = new Hit(
+                    Segment.number(block.part.segment.numbers(Documents.TIME), block.document()),
+                    Segment.number(block.part.segment.numbers(Documents.PLACE), block.document()));
+            blocks.add(block);
+        }
+    }
+}
