@@ -3,6 +3,7 @@ package io.synap.analysis;
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.index.LogIndex;
+import io.synap.analysis.loki.LokiApi;
 import io.synap.analysis.meaning.MeaningCommands;
 import io.synap.analysis.meaning.PatternSearch;
 import io.synap.analysis.patterncommand.PatternCommands;
@@ -49,6 +50,7 @@ public final class LogAnalysis implements AutoCloseable {
         handlers.putAll(new ProjectCommands(store, sources, files).handlers());
         handlers.putAll(new PatternCommands(store).handlers());
         handlers.putAll(new RecordCommands(store).handlers());
+        handlers.putAll(new LokiApi(store, index).handlers());
         handlers.putAll(new Shippers(store).handlers());
     }
 
@@ -60,6 +62,7 @@ public final class LogAnalysis implements AutoCloseable {
         all.addAll(MeaningCommands.COMMANDS);
         all.addAll(PatternCommands.COMMANDS);
         all.addAll(RecordCommands.COMMANDS);
+        all.addAll(LokiApi.COMMANDS);
         all.addAll(Shippers.COMMANDS);
         all.addAll(SourceCommands.COMMANDS);
         return all;

@@ -26,6 +26,7 @@ final class Loki implements Protocol {
         }
 
         Received line(String text, long timeNanos, Attributes metadata) {
+            metadata.put(StreamLabels.SENT_LEVEL, metadata.get("level"));
             boolean hidesLabel =
                     !Collections.disjoint(labels.map().keySet(), metadata.map().keySet());
             Map<String, String> all = metadata.over(labels);

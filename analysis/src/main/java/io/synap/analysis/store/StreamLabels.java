@@ -27,6 +27,9 @@ public record StreamLabels(SortedMap<String, String> labels, Map<String, String>
     /** Every line has this metadata. */
     public static final String LEVEL = "detected_level";
 
+    /** The attribute that keeps the metadata {@code level} of Loki's push; the parser takes that for the level of the entry. */
+    public static final String SENT_LEVEL = "loki.level";
+
     /** The labels from which Loki takes the name of the service; the first one that a stream has counts. */
     private static final List<String> SERVICES = List.of(
             "service",
@@ -78,6 +81,11 @@ public record StreamLabels(SortedMap<String, String> labels, Map<String, String>
             if (value != null) {
                 labels.putIfAbsent(name(tab < 0 ? parts[i] : parts[i].substring(0, tab)), value);
             }
+        }
+        metadata.remove("level");
+        String level = metadata.remove(SENT_LEVEL);
+        if (level != null) {
+            metadata.put("level", level);
         }
         String service = first(SERVICES, labels);
         labels.putIfAbsent(SERVICE, service.isEmpty() ? "unknown_service" : service);

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Future;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,10 +52,32 @@ public final class Tail {
         void ended(SynapException reason);
     }
 
+    /** What a client gets of the records. Confined to the thread of all tails. */
+    public interface Form {
+        /** The JSON of {@link RecordQuery}, and no records from before the start. */
+        Form RECORDS = record -> Json.write(RecordQuery.json(record));
+
+        /** Null to leave the record out. */
+        byte @Nullable [] json(RecordQuery.Found record);
+
+        /** How many of the last records before the start come first. */
+        default int pastRecordsMax() {
+            return 0;
+        }
+
+        /** Those records have this time at least, and were received since then. */
+        default long pastFromNanos() {
+            return 0;
+        }
+    }
+
     private final Tails tails;
     private final String project;
     private final ObjectNode filters;
     private final Listener listener;
+    private final Supplier<Form> forms;
+    private Form form = Form.RECORDS;
+    private @Nullable Past past;
     private TailCursor position;
     private @Nullable RecordQuery query;
     private Inbox inbox;
@@ -63,7 +86,8 @@ public final class Tail {
     private boolean asked;
     private boolean closed;
 
-    Tail(Tails tails, String project, ObjectNode filters, TailCursor start, Listener listener) {
+    Tail(Tails tails, String project, ObjectNode filters, TailCursor start, Supplier<Form> forms, Listener listener) {
+        this.forms = forms;
         this.tails = tails;
         this.project = project;
         this.filters = filters;
@@ -95,6 +119,8 @@ public final class Tail {
 
     private void start() {
         query = new RecordQuery(tails.store(), project, filters);
+        form = forms.get();
+        past = form.pastRecordsMax() == 0 ? null : new Past(tails.store().rooms(project), query, form, position);
         checks = tails.repeat(CHECK_PAUSE, () -> run(this::check));
         follow();
     }
@@ -131,6 +157,16 @@ public final class Tail {
             return;
         }
         List<Update> updates = new ArrayList<>();
+        if (past != null) {
+            boolean goesOn = past.step(tails.isFull());
+            hold(past.bytes());
+            if (goesOn) {
+                later(this::read);
+                return;
+            }
+            updates.addAll(past.updates());
+            past = null;
+        }
         for (RoomItem<byte[]> item : inbox.items()) {
             if (item instanceof RoomItem.Gap<byte[]> gap) {
                 skipTo(new TailCursor(position.epoch(), gap.to() + 1, 0), updates);
@@ -162,7 +198,10 @@ public final class Tail {
                 .filter(each -> each.index() >= first)
                 .toList();
         for (int i = 0; i < found.size(); i++) {
-            byte[] json = Json.write(RecordQuery.json(found.get(i)));
+            byte[] json = form.json(found.get(i));
+            if (json == null) {
+                continue;
+            }
             if (heldBytes > 0 && heldBytes + json.length > Tails.SLICE_BYTES_MIN && tails.isFull()) {
                 return false;
             }

@@ -55,19 +55,26 @@ public final class Tails implements AutoCloseable {
         thread.allowCoreThreadTimeOut(true);
     }
 
+    /** Opens a tail of whole records. */
+    public Tail open(String project, ObjectNode filters, TailCursor start, Tail.Listener listener) {
+        return open(project, filters, start, () -> Tail.Form.RECORDS, listener);
+    }
+
     /**
      * Opens a tail, which reads nothing before {@link Tail#next}.
      *
      * @param filters the arguments of {@link RecordQuery}
+     * @param form is called on the thread of the tails; its exception ends the tail
      * @throws SynapException INVALID_ARGUMENT, TOO_MANY_SUBSCRIPTIONS
      */
-    public Tail open(String project, ObjectNode filters, TailCursor start, Tail.Listener listener) {
+    public Tail open(
+            String project, ObjectNode filters, TailCursor start, Supplier<Tail.Form> form, Tail.Listener listener) {
         var _ = RecordQuery.filter(filters);
         if (!places.tryAcquire()) {
             throw new SynapException(
                     ErrorCode.TOO_MANY_SUBSCRIPTIONS, "a server has at most " + TAILS_MAX + " live tails of logs");
         }
-        return new Tail(this, project, filters, start, listener);
+        return new Tail(this, project, filters, start, form, listener);
     }
 
     public static SynapException notFound(String project) {

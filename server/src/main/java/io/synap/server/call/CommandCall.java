@@ -48,6 +48,11 @@ public interface CommandCall {
         return null;
     }
 
+    /** A header of the request that has opened a WebSocket at a {@link LivePath}; empty if there is none. */
+    default String upgradeHeader(String name) {
+        return "";
+    }
+
     /** The names that the client may use in this command. */
     AllowedNames allowed();
 

@@ -1,5 +1,6 @@
 package io.synap.server.http;
 
+import io.synap.analysis.loki.LokiApi;
 import io.synap.analysis.shipper.Shippers;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.call.Dialect;
@@ -22,14 +23,19 @@ final class Problems {
                 && code.retryIsSafe()
                 && found.route().command().equals(Shippers.BULK_NAME)) {
             // rsyslog would drop its lines after JSON.
-            exchange.contentType("text/plain; charset=utf-8")
-                    .out()
-                    .raw((detail + "\n").getBytes(StandardCharsets.UTF_8));
+            writeText(exchange, detail);
+        } else if (found != null && found.route().command().startsWith(LokiApi.PREFIX)) {
+            // Grafana and logcli show the body as it is.
+            writeText(exchange, detail + " (" + code.name() + ")");
         } else {
             exchange.contentType(HeaderNames.PROBLEM);
             write(exchange.out(), code, detail, exchange.requestId());
         }
         addHeaders(exchange, code);
+    }
+
+    private static void writeText(Exchange exchange, String text) {
+        exchange.contentType("text/plain; charset=utf-8").out().raw((text + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
     private static void write(JsonOutput out, ErrorCode code, String detail, String requestId) {

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The query of a URI. Immutable. A name without a value has an empty one; a name may occur once. */
+/** The query of a URI. Immutable. A name without a value has an empty one; a name may occur once, unless it ends with {@code []}: then its values are joined by NUL. */
 public final class QueryString implements Parameters {
     /** The parameter of a client that accepts older data from a member of a cluster. */
     static final String STALE = "stale";
@@ -43,7 +43,10 @@ public final class QueryString implements Parameters {
             int nameEnd = equals < 0 ? to : equals;
             if (to > from) {
                 String name = decode(query, from, nameEnd);
-                if (values.put(name, decode(query, Math.min(to, nameEnd + 1), to)) != null) {
+                String value = decode(query, Math.min(to, nameEnd + 1), to);
+                if (name.endsWith("[]")) {
+                    values.merge(name, value, (first, next) -> first + '\0' + next);
+                } else if (values.put(name, value) != null) {
                     throw Fields.invalid("query parameter '" + Fields.shorten(name) + "' occurs twice");
                 }
             }

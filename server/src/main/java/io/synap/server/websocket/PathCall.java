@@ -19,6 +19,7 @@ import io.synap.server.value.Fields;
 import io.synap.server.value.NativeText;
 import io.synap.server.value.Parameters;
 import io.synap.server.value.ValueOutput;
+import io.vertx.core.MultiMap;
 import org.jspecify.annotations.Nullable;
 
 /** Opens the subscription that a path denotes. Confined to its event loop. */
@@ -47,6 +48,7 @@ final class PathCall extends SocketCall {
     private final Shape shape;
     private final byte[][] parameters;
     private final QueryString query;
+    private final MultiMap headers;
     private final String requestId;
     private @Nullable LiveOutlet outlet;
     private @Nullable SynapException refusal;
@@ -56,6 +58,7 @@ final class PathCall extends SocketCall {
         this.path = path;
         this.shape = shape;
         this.query = exchange.query();
+        this.headers = exchange.request().headers();
         this.requestId = exchange.requestId();
         this.parameters = new byte[exchange.pathParameters()][];
         NativeText text = new NativeText();
@@ -111,6 +114,11 @@ final class PathCall extends SocketCall {
         }
         NativeText text = new NativeText().set(parameters[place]);
         return text.integer(name);
+    }
+
+    @Override
+    public String upgradeHeader(String name) {
+        return String.join(", ", headers.getAll(name));
     }
 
     @Override

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.Right;
+import io.synap.analysis.loki.LokiApi;
+import io.synap.analysis.loki.LokiTail;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.analysis.tail.TailCursor;
 import io.synap.analysis.tail.Tails;
@@ -24,6 +26,7 @@ import io.synap.server.value.Fields;
 import io.synap.server.value.NativeText;
 import io.synap.server.value.Parameters;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 
@@ -31,6 +34,8 @@ import java.util.Set;
 public final class TailSource implements LiveSource {
     private static final String COMMAND = "logs.subscribe";
     private static final Shape ARGUMENTS = Shape.of(LogCatalogue.TAIL_QUERY);
+
+    private static final Shape LOKI_ARGUMENTS = Shape.of(LokiTail.ARGUMENTS);
 
     private final LogService service;
     private final StreamFamily rooms;
@@ -50,7 +55,9 @@ public final class TailSource implements LiveSource {
         String about = "The records of a project as they arrive.";
         return List.of(
                 LivePath.events(COMMAND, path, LogCatalogue.TAIL_QUERY, about, this),
-                LivePath.webSocket(COMMAND, path, LogCatalogue.TAIL_QUERY, about, this));
+                LivePath.webSocket(COMMAND, path, LogCatalogue.TAIL_QUERY, about, this),
+                new ForLoki(true).path(),
+                new ForLoki(false).path());
     }
 
     @Override
@@ -85,7 +92,51 @@ public final class TailSource implements LiveSource {
                         project,
                         filters.remove(List.of("cursor", "from")),
                         new TailCursor(found.epoch(), found.offset(), index),
-                        found.recovered()));
+                        found.recovered(),
+                        null));
+    }
+
+    /** The tail of Loki's API. */
+    private final class ForLoki implements LiveSource {
+        private final boolean inPath;
+
+        ForLoki(boolean inPath) {
+            this.inPath = inPath;
+        }
+
+        LivePath path() {
+            String about = "The lines of a LogQL query as they arrive, in the messages of Loki.";
+            String query = LokiTail.ARGUMENTS + (inPath ? "" : " project?:string");
+            return LivePath.webSocket(COMMAND, (inPath ? LogCommand.PROJECT : "") + LokiTail.PATH, query, about, this);
+        }
+
+        @Override
+        public long shards(Parameters arguments) {
+            return TailSource.this.shards(arguments);
+        }
+
+        @Override
+        public LiveSubscription open(CommandCall call, Outlet outlet) {
+            service.ensureEnabled();
+            String project = project(call);
+            LogCaller.require(call.identity(), Right.READ, project);
+            ObjectNode arguments = JsonNodeFactory.instance.objectNode();
+            LogCalls.copy(call.arguments().fields(), LOKI_ARGUMENTS, arguments);
+            LokiTail request = new LokiTail(arguments, call.upgradeHeader(LokiApi.FLAGS), Instant.now());
+            ObjectNode none = arguments.objectNode();
+            StreamFamily.Start found = start(project, none);
+            TailCursor cursor = new TailCursor(found.epoch(), found.offset(), 0);
+            return new TailSubscription(
+                    service.tails(), outlet, access, new TailSubscription.Start(project, none, cursor, true, request));
+        }
+
+        private String project(CommandCall call) {
+            if (!inPath && !call.arguments().has("project")) {
+                return LokiApi.project(call.upgradeHeader("x-scope-orgid"));
+            }
+            call.name(0, name, "project");
+            return new String(name.toArray(), StandardCharsets.UTF_8);
+        }
     }
 
     private StreamFamily.Start start(String project, ObjectNode arguments) {

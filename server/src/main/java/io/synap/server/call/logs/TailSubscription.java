@@ -1,6 +1,8 @@
 package io.synap.server.call.logs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.loki.LokiApi;
+import io.synap.analysis.loki.LokiTail;
 import io.synap.analysis.tail.Tail;
 import io.synap.analysis.tail.TailCursor;
 import io.synap.analysis.tail.Tails;
@@ -11,14 +13,67 @@ import io.synap.server.call.Outlet;
 import io.synap.server.node.Access;
 import io.synap.server.value.ValueOutput;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Sends the updates of a {@link Tail} as fast as its client receives them. Confined to its event loop. */
 final class TailSubscription implements LiveSubscription {
-    /** @param recovered whether the project still has all records after the client's cursor */
-    record Start(String project, ObjectNode filters, TailCursor cursor, boolean recovered) {}
+    /**
+     * @param recovered whether the project still has all records after the client's cursor
+     * @param loki the request of a client of Loki; null for other clients
+     */
+    record Start(
+            String project,
+            ObjectNode filters,
+            TailCursor cursor,
+            boolean recovered,
+            @Nullable LokiTail loki) {}
+
+    /** A message of Loki's tail, with several entries. Loki has no form for a gap but that of dropped entries. */
+    private static final class Entries extends LiveEvent {
+        private static final int BYTES_MAX = 64 << 10;
+
+        private final LokiTail request;
+        private final List<byte[]> streams = new ArrayList<>();
+        private boolean hasGap;
+
+        /** Takes the first updates. */
+        Entries(LokiTail request, ArrayDeque<Tail.Update> waiting) {
+            super("entries", null);
+            this.request = request;
+            for (int bytes = 0; bytes < BYTES_MAX && !waiting.isEmpty(); ) {
+                byte[] json = waiting.remove().json();
+                if (json == null) {
+                    hasGap = true;
+                } else {
+                    streams.add(json);
+                    bytes += json.length;
+                }
+            }
+        }
+
+        @Override
+        protected void members(ValueOutput out) {
+            if (request.categorizes()) {
+                out.name("encodingFlags").beginArray().text(LokiApi.CATEGORIZE).endArray();
+            }
+            out.name("streams").beginArray();
+            streams.forEach(out::verbatim);
+            out.endArray();
+            if (hasGap) {
+                out.name("dropped_entries").beginArray().beginObject();
+                out.name("labels").beginObject().endObject();
+                out.name("timestamp")
+                        .text(System.currentTimeMillis() + "000000")
+                        .endObject()
+                        .endArray();
+            }
+        }
+    }
 
     /** {@code log-update}: {@code {record}}; or {@code gap}. */
     private static final class Event extends LiveEvent {
@@ -55,13 +110,19 @@ final class TailSubscription implements LiveSubscription {
         this.outlet = outlet;
         this.access = access;
         this.start = start;
-        this.tail = tails.open(start.project(), start.filters(), start.cursor(), new Listener(outlet.loop()));
+        LokiTail loki = start.loki();
+        Supplier<Tail.Form> form = () -> loki == null ? Tail.Form.RECORDS : loki.form();
+        this.tail = tails.open(start.project(), start.filters(), start.cursor(), form, new Listener(outlet.loop()));
     }
 
     @Override
     public void describe(ValueOutput out) {
         out.name("project").text(start.project()).name("cursor").text(cursor());
         out.name("recovered").flag(start.recovered());
+        if (start.loki() != null) {
+            // Its clients expect this in every message.
+            out.name("streams").beginArray().endArray();
+        }
     }
 
     @Override
@@ -74,7 +135,8 @@ final class TailSubscription implements LiveSubscription {
         int before = waiting.size();
         // Without room, the outlet calls this method again when it has some.
         while (!waiting.isEmpty() && outlet.room() > 0) {
-            outlet.send(new Event(waiting.remove()));
+            LokiTail loki = start.loki();
+            outlet.send(loki == null ? new Event(waiting.remove()) : new Entries(loki, waiting));
         }
         if (waiting.size() < before) {
             // The tail reads only what is durable.

@@ -1,0 +1,45 @@
+package io.synap.analysis.loki;
+
+import io.synap.analysis.command.Reply;
+import io.synap.analysis.command.Request;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.Map;
+
+/** The JSON of an answer while it is written. It has a limit, and counts for the heap of requests. Confined to one thread. */
+final class Answer extends ByteArrayOutputStream {
+    private static final int BYTES_MAX = 16 << 20;
+
+    private final Request.Heap heap;
+    private long takenBytes;
+
+    Answer(Request.Heap heap) {
+        this.heap = heap;
+    }
+
+    @Override
+    public synchronized void write(byte[] bytes, int from, int length) {
+        if (count + length > BYTES_MAX) {
+            throw Request.invalid(
+                    "the answer has more than " + (BYTES_MAX >> 20) + " MB; lower limit, or increase step");
+        }
+        // The array grows by doubling.
+        if (!heap.take(2L * length)) {
+            throw new SynapException(ErrorCode.OVERLOADED, "the server has no memory for this answer; retry later");
+        }
+        takenBytes += 2L * length;
+        super.write(bytes, from, length);
+    }
+
+    Reply reply() {
+        return new Reply.Bytes(200, Map.of("Content-Type", "application/json"), ByteBuffer.wrap(buf, 0, count));
+    }
+
+    @Override
+    public void close() {
+        heap.give(takenBytes);
+        takenBytes = 0;
+    }
+}

@@ -1,0 +1,103 @@
+package io.synap.analysis.loki;
+
+import io.synap.analysis.parse.Entry;
+import io.synap.analysis.pattern.KnownPatterns;
+import io.synap.analysis.pattern.PatternSummary;
+import io.synap.analysis.records.RecordQuery.Found;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/** Counts the mined patterns of some lines, and writes them as LogQL's filter {@code |>} takes them. Confined to one thread. */
+final class Patterns {
+    /** As in Loki. */
+    private static final int SHOWN_MAX = 300;
+
+    /** Of templates and samples. */
+    private static final long HELD_BYTES_MAX = 16 << 20;
+
+    private static final int SAMPLE_BYTES = 96;
+    private static final String ANY = "<_>";
+    /** LogQL refuses two placeholders in a row, and takes a word in angle brackets as one. */
+    private static final Pattern PLACEHOLDERS = Pattern.compile("(?:<(?:\\*|[A-Za-z_]\\w*+)>)++");
+
+    /** A template is that of the message, and a line can have text around it. */
+    private record Key(String id, String level, boolean hasPrefix, boolean hasSuffix) {}
+
+    private static final class Counts {
+        final String template;
+        final SortedMap<Long, Long> bySecond = new TreeMap<>();
+        long total;
+
+        Counts(String template) {
+            this.template = template;
+        }
+    }
+
+    private record Shown(String pattern, String level, List<List<Long>> samples) {}
+
+    private final Call call;
+    private final KnownPatterns known;
+    private final long stepNanos;
+    private final Map<Key, Counts> all = new HashMap<>();
+    private long heldBytes;
+
+    Patterns(Call call, KnownPatterns known) {
+        this.call = call;
+        this.known = known;
+        this.stepNanos = call.parameters().step();
+    }
+
+    void answer() throws IOException {
+        call.lines().records(call.scan(), true, record -> {
+            if (!record.patternId().isEmpty()) {
+                add(record);
+            }
+            return heldBytes < HELD_BYTES_MAX;
+        });
+        if (heldBytes >= HELD_BYTES_MAX || all.size() > SHOWN_MAX) {
+            call.lines().markPartial();
+        }
+        call.data()
+                .writeObject(all.entrySet().stream()
+                        .sorted(Comparator.comparingLong((Map.Entry<Key, Counts> each) -> -each.getValue().total)
+                                .thenComparing(each -> each.getValue().template))
+                        .limit(SHOWN_MAX)
+                        .map(each -> shown(each.getKey(), each.getValue()))
+                        .toList());
+    }
+
+    private void add(Found record) {
+        Entry entry = record.entry();
+        Key key = new Key(
+                known.idOf(record.patternId()),
+                entry.level().text(),
+                !entry.body().startsWith(entry.message()),
+                !entry.body().endsWith(entry.message()));
+        Counts counts = all.computeIfAbsent(key, _ -> {
+            String template = known.find(key.id())
+                    .map(PatternSummary::template)
+                    .orElse(record.stored().template());
+            heldBytes += 2L * SAMPLE_BYTES + template.length();
+            return new Counts(template);
+        });
+        counts.total++;
+        long second = record.timeNanos() / stepNanos * stepNanos / Parameters.SECOND;
+        heldBytes += counts.bySecond.merge(second, 1L, Long::sum) == 1 ? SAMPLE_BYTES : 0;
+    }
+
+    private static Shown shown(Key key, Counts counts) {
+        String text = (key.hasPrefix() ? ANY : "") + counts.template + (key.hasSuffix() ? ANY : "");
+        return new Shown(
+                PLACEHOLDERS.matcher(text).replaceAll(ANY),
+                key.level(),
+                counts.bySecond.entrySet().stream()
+                        .map(each -> List.of(each.getKey(), each.getValue()))
+                        .toList());
+    }
+}

@@ -1,0 +1,75 @@
+package io.synap.analysis.loki;
+
+import io.synap.analysis.index.LogIndex.LogStream;
+import io.synap.analysis.logql.Labels;
+import io.synap.analysis.logql.Selector;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Answers about streams and their labels, from the index alone. Stateless. */
+final class Streams {
+    private record DetectedLabel(String label, int cardinality) {}
+
+    private Streams() {}
+
+    static void labels(Call call) throws IOException {
+        call.data().writeObject(valuesByName(call).keySet());
+    }
+
+    static void values(Call call) throws IOException {
+        call.data()
+                .writeObject(valuesByName(call).getOrDefault(call.parameters().text("name"), new TreeSet<>()));
+    }
+
+    static void detectedLabels(Call call) throws IOException {
+        List<DetectedLabel> labels = valuesByName(call).entrySet().stream()
+                .map(each -> new DetectedLabel(each.getKey(), each.getValue().size()))
+                .toList();
+        call.out().writeObjectField("detectedLabels", labels);
+    }
+
+    private static SortedMap<String, SortedSet<String>> valuesByName(Call call) {
+        SortedMap<String, SortedSet<String>> all = new TreeMap<>();
+        for (LogStream stream : call.streams()) {
+            stream.labels()
+                    .forEach((name, value) ->
+                            all.computeIfAbsent(name, _ -> new TreeSet<>()).add(value));
+        }
+        return all;
+    }
+
+    static void series(Call call) throws IOException {
+        Parameters parameters = call.parameters();
+        List<Selector> selectors =
+                parameters.selectors().stream().map(Selector::parse).toList();
+        List<LogStream> streams = call.lines()
+                .streams(
+                        labels -> selectors.isEmpty() || selectors.stream().anyMatch(each -> each.test(labels)),
+                        parameters.start(),
+                        parameters.end());
+        call.data()
+                .writeObject(streams.stream()
+                        .map(stream -> Map.entry(Labels.text(stream.labels()), stream.labels()))
+                        .sorted(Comparator.comparing(Map.Entry::getKey))
+                        .map(Map.Entry::getValue)
+                        .toList());
+    }
+
+    static void stats(Call call) throws IOException {
+        List<LogStream> streams = call.streams();
+        call.out().writeNumberField("streams", streams.size());
+        call.out().writeNumberField("chunks", streams.size());
+        call.out()
+                .writeNumberField(
+                        "entries", streams.stream().mapToLong(LogStream::lines).sum());
+        call.out()
+                .writeNumberField(
+                        "bytes", streams.stream().mapToLong(LogStream::bytes).sum());
+    }
+}

@@ -1,0 +1,111 @@
+package io.synap.analysis.loki;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.synap.analysis.command.Request;
+import io.synap.analysis.index.LogIndex.LogStream;
+import io.synap.analysis.logql.Labels;
+import io.synap.analysis.logql.Lines;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** The bytes of lines by groups of streams, from the index alone. Confined to one thread, which may wait. */
+final class Volumes {
+    private static final long POINTS_MAX = 500_000;
+
+    private final Call call;
+    private final List<String> targets;
+    private final List<String> matched;
+    private final boolean byNames;
+
+    Volumes(Call call) {
+        this.call = call;
+        targets = Stream.of(call.parameters().text("targetLabels").split(",", -1))
+                .map(String::strip)
+                .filter(name -> !name.isEmpty())
+                .distinct()
+                .toList();
+        matched = call.selector().names();
+        byNames = switch (call.parameters().text("aggregateBy")) {
+            case "labels" -> true;
+            case "series", "" -> false;
+            default -> throw Request.invalid("aggregateBy must be series or labels");
+        };
+    }
+
+    /** A stream counts for each of its names, or for its values of the targets, or else of the labels in the selector. */
+    private List<Map<String, String>> groups(SortedMap<String, String> stream) {
+        if (!stream.keySet().containsAll(targets)) {
+            return List.of();
+        }
+        Map<String, String> kept = new TreeMap<>(stream);
+        List<String> names = targets.isEmpty() && !byNames ? matched : targets;
+        if (!names.isEmpty()) {
+            kept.keySet().retainAll(names);
+        }
+        return byNames ? kept.keySet().stream().map(name -> Map.of(name, "")).toList() : List.of(kept);
+    }
+
+    private List<Map.Entry<Map<String, String>, Long>> largest() {
+        int limit = call.parameters().limit();
+        Map<Map<String, String>, Long> sums = new HashMap<>();
+        for (LogStream stream : call.streams()) {
+            groups(stream.labels()).forEach(group -> sums.merge(group, stream.bytes(), Long::sum));
+        }
+        return sums.entrySet().stream()
+                .sorted(Map.Entry.<Map<String, String>, Long>comparingByValue(Comparator.reverseOrder())
+                        .thenComparing(each -> Labels.text(each.getKey())))
+                .limit(limit)
+                .toList();
+    }
+
+    void total() throws IOException {
+        List<Map.Entry<Map<String, String>, Long>> largest = largest();
+        JsonGenerator out = Results.begin(call, "vector");
+        for (Map.Entry<Map<String, String>, Long> each : largest) {
+            Results.beginSeries(out, each.getKey(), false);
+            Results.point(out, call.parameters().end(), each.getValue().doubleValue());
+            Results.endSeries(out, false);
+        }
+        Results.end(call, largest.size());
+    }
+
+    /** A point has the bytes of the step that ends at its time. */
+    void range() throws IOException {
+        Lines.Scan scan = call.scan();
+        long step = call.parameters().step();
+        int steps = (int) Math.ceilDiv(scan.toNanos() - scan.fromNanos(), step);
+        List<Map.Entry<Map<String, String>, Long>> largest = largest();
+        if ((long) largest.size() * steps > POINTS_MAX) {
+            throw Request.invalid("all series have at most " + POINTS_MAX + " points; increase step or lower limit");
+        }
+        Map<Map<String, String>, long[]> series = new LinkedHashMap<>();
+        largest.forEach(each -> series.put(each.getKey(), new long[steps]));
+        call.lines().sizes(scan, stream -> {
+            List<long[]> sums = groups(stream).stream()
+                    .map(series::get)
+                    .filter(Objects::nonNull)
+                    .toList();
+            return (nanos, bytes) -> sums.forEach(sum -> sum[(int) ((nanos - scan.fromNanos()) / step)] += bytes);
+        });
+        JsonGenerator out = Results.begin(call, "matrix");
+        for (Map.Entry<Map<String, String>, long[]> each : series.entrySet()) {
+            Results.beginSeries(out, each.getKey(), true);
+            for (int i = 0; i < steps; i++) {
+                if (each.getValue()[i] > 0) {
+                    Results.point(out, Math.min(scan.toNanos(), scan.fromNanos() + (i + 1) * step), (double)
+                            each.getValue()[i]);
+                }
+            }
+            Results.endSeries(out, true);
+        }
+        Results.end(call, series.size());
+    }
+}
