@@ -2,6 +2,7 @@ package io.synap.analysis;
 
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.duration.BottleneckCommands;
 import io.synap.analysis.index.LogIndex;
 import io.synap.analysis.loki.LokiApi;
 import io.synap.analysis.meaning.MeaningCommands;
@@ -9,6 +10,7 @@ import io.synap.analysis.meaning.PatternSearch;
 import io.synap.analysis.patterncommand.PatternCommands;
 import io.synap.analysis.project.ProjectCommands;
 import io.synap.analysis.records.RecordCommands;
+import io.synap.analysis.report.AnalysisCommands;
 import io.synap.analysis.shipper.Shippers;
 import io.synap.analysis.source.Network;
 import io.synap.analysis.source.SourceCommands;
@@ -33,6 +35,7 @@ public final class LogAnalysis implements AutoCloseable {
     private final LogStore store;
     private final LogIndex index;
     private final Sources sources;
+    private final AnalysisCommands analyses;
     private final PatternSearch meaning;
     private final Map<LogCommand, Handler> handlers = new HashMap<>();
     private volatile @Nullable Worker worker;
@@ -51,6 +54,9 @@ public final class LogAnalysis implements AutoCloseable {
         handlers.putAll(new PatternCommands(store).handlers());
         handlers.putAll(new RecordCommands(store).handlers());
         handlers.putAll(new LokiApi(store, index).handlers());
+        analyses = new AnalysisCommands(store);
+        handlers.putAll(analyses.handlers());
+        handlers.putAll(new BottleneckCommands(store).handlers());
         handlers.putAll(new Shippers(store).handlers());
     }
 
@@ -63,6 +69,8 @@ public final class LogAnalysis implements AutoCloseable {
         all.addAll(PatternCommands.COMMANDS);
         all.addAll(RecordCommands.COMMANDS);
         all.addAll(LokiApi.COMMANDS);
+        all.addAll(AnalysisCommands.COMMANDS);
+        all.addAll(BottleneckCommands.COMMANDS);
         all.addAll(Shippers.COMMANDS);
         all.addAll(SourceCommands.COMMANDS);
         return all;
@@ -70,6 +78,10 @@ public final class LogAnalysis implements AutoCloseable {
 
     public Handler handler(LogCommand command) {
         return Objects.requireNonNull(handlers.get(command), command.name());
+    }
+
+    public AnalysisCommands analyses() {
+        return analyses;
     }
 
     public LogStore store() {
@@ -86,12 +98,14 @@ public final class LogAnalysis implements AutoCloseable {
             LogSettings settings = store.settings();
             worker = new Worker(store.client(), settings.workerThreads(), settings.memoryBytesMax(), store.counters());
         }
+        analyses.start();
         sources.start();
         index.start();
     }
 
     /** Stops the worker and the sources, when this server may no longer write. Commands that read still work. */
     public synchronized void stop() {
+        analyses.stop();
         sources.stop();
         if (worker != null) {
             worker.close();

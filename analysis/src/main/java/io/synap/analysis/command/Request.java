@@ -23,6 +23,11 @@ public record Request(ObjectNode arguments, Map<String, String> headers, InputSt
         /** @throws SynapException NO_PERMISSION */
         void require(Right right, String project);
 
+        /** @throws SynapException NO_PERMISSION, unless it may read this room of streams */
+        default void requireRoom(String room) {
+            throw new SynapException(ErrorCode.NO_PERMISSION);
+        }
+
         /**
          * Reports the end of a long operation to the rooms of the user and the request.
          *
@@ -88,6 +93,11 @@ public record Request(ObjectNode arguments, Map<String, String> headers, InputSt
             throw invalid(wanted);
         }
         return value;
+    }
+
+    /** A time in milliseconds since 1970, which can also be written as text. */
+    public long time(String name, long otherwise) {
+        return has(name) ? Field.millis(name, arguments.get(name).asText()) : otherwise;
     }
 
     /** False if the request does not have it. */

@@ -20,6 +20,11 @@ public final class LogCounters {
     public final LongAdder processed = new LongAdder();
 
     public final LongAdder evictedPatterns = new LongAdder();
+    /** Requests for analyses, by how they have ended. */
+    public final Map<String, LongAdder> analyses = new ConcurrentHashMap<>();
+    /** Those that wait or run. */
+    public final AtomicLong pendingAnalyses = new AtomicLong();
+
     public final LongAdder checkpoints = new LongAdder();
 
     /** How often the worker had to load a project again after an error. */
@@ -63,6 +68,10 @@ public final class LogCounters {
 
     public void received(String protocol, long lines) {
         received.computeIfAbsent(protocol, name -> new LongAdder()).add(lines);
+    }
+
+    public void analysisEnded(String outcome) {
+        analyses.computeIfAbsent(outcome, _ -> new LongAdder()).increment();
     }
 
     public void problem(Problem problem, long lines) {

@@ -32,6 +32,7 @@ public record LogSettings(
         long backlogBytesMax,
         long requestBytesMax,
         long uploadBytesMax,
+        AnalysisSettings analyses,
         String scanCommand,
         String scanIcap,
         String listenHost,

@@ -90,6 +90,15 @@ public final class ProjectRooms {
         return PREFIX + "classes:" + project;
     }
 
+    /** It exists from the first analysis on, as does {@link #results}. */
+    public String analyses() {
+        return PREFIX + "analyses:" + project;
+    }
+
+    public String results() {
+        return PREFIX + "results:" + project;
+    }
+
     /** Creates the rooms, or changes how many records are kept; 0 is no limit. */
     public void create(Duration age, long bytes) {
         rooms.getOrCreate(state(), RoomSettings.unchanged().compactByKey(true));
@@ -111,7 +120,7 @@ public final class ProjectRooms {
 
     /** Deletes those rooms that exist. */
     public void delete() {
-        for (String room : List.of(input(), records(), state(), classes())) {
+        for (String room : List.of(input(), records(), state(), analyses(), results(), classes())) {
             unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(room));
         }
     }

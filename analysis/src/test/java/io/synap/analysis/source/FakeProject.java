@@ -1,6 +1,7 @@
 package io.synap.analysis.source;
 
 import io.synap.analysis.parse.Received;
+import io.synap.analysis.store.AnalysisSettings;
 import io.synap.analysis.store.IndexSettings;
 import io.synap.analysis.store.LogSettings;
 import io.synap.analysis.store.MeaningSettings;
@@ -40,6 +41,7 @@ final class FakeProject implements Destination {
                 0,
                 0,
                 0,
+                new AnalysisSettings(0, 0),
                 "",
                 "",
                 "127.0.0.1",

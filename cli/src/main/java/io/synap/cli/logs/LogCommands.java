@@ -41,6 +41,7 @@ public final class LogCommands {
         CommandGroup logs = new CommandGroup("logs", "Analyse logs.").add(projects());
         Sending.addTo(logs);
         Reading.addTo(logs);
+        AnalysisCommands.addTo(logs);
         logs.add(PatternCommands.group()).add(SourceCommands.group()).add(files());
         Columns counts = new Columns()
                 .column("source")

@@ -104,6 +104,7 @@ public enum ErrorCode {
     FILE_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such file"),
     FILE_REFUSED(Kind.REJECTED, 422, "ERR", "the scanner has refused the file"),
     UPLOAD_INCOMPLETE(Kind.REJECTED, 409, "ERR", "the upload has failed after some of its lines were stored"),
+    ANALYSIS_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such analysis"),
     PATTERN_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such pattern"),
     CANNOT_FOLLOW(Kind.REJECTED, 409, "ERR", "the server cannot follow this primary"),
     CLUSTER_REFUSED(Kind.REJECTED, 409, "ERR", "the cluster refuses this"),

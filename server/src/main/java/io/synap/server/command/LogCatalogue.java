@@ -21,6 +21,11 @@ public final class LogCatalogue {
                     Stream.of(
                             CommandSpec.read(Family.LOGS, "logs.subscribe", "Subscribes to the records of a project.")
                                     .counts(RequestClass.GENERAL),
+                            CommandSpec.read(
+                                            Family.LOGS,
+                                            "logs.subscribe_analyses",
+                                            "Subscribes to the progress of analyses.")
+                                    .counts(RequestClass.GENERAL),
                             CommandSpec.read(Family.LOGS, "logs.unsubscribe", "Ends a subscription to a project.")
                                     .flagged(CommandFlag.LOADING)))
             .toList();

@@ -75,6 +75,18 @@ public record LogsConfig(
         int uploadsMax,
 
         @Setting(
+                value = "200000",
+                range = "1..1000000",
+                about = "Maximum number of analyses that a project keeps; more are refused.")
+        int analysesMax,
+
+        @Setting(
+                value = "512mb",
+                range = "1kb..1tb",
+                about = "Compressed analyses that a project keeps, at most a quarter of memory.max; more are refused.")
+        long analysesBytesMax,
+
+        @Setting(
                 value = "auto",
                 about = "Program that gets each uploaded file on its standard input and can refuse it; auto runs none.")
         Optional<String> scanCommand,

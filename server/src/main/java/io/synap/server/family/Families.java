@@ -10,6 +10,7 @@ import io.synap.server.call.account.ConnectionLogin;
 import io.synap.server.call.feed.FeedFamily;
 import io.synap.server.call.kv.KvFamily;
 import io.synap.server.call.logs.LogCalls;
+import io.synap.server.call.logs.ProgressSource;
 import io.synap.server.call.logs.TailSource;
 import io.synap.server.call.presence.PresenceFamily;
 import io.synap.server.call.presence.PresenceFeeds;
@@ -93,6 +94,7 @@ public final class Families {
         FeedFamily feed = new FeedFamily(setup.changes(), access, setup.limits(), commands);
         livePaths.addAll(feed.livePaths());
         livePaths.addAll(new TailSource(setup.logs(), streams, access, commands).livePaths());
+        livePaths.addAll(new ProgressSource(setup.logs(), streams, commands).livePaths());
         logs = new LogCalls(setup.logs(), setup.reports(), access, setup.limits(), commands);
     }
 

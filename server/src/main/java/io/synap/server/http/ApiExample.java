@@ -36,7 +36,16 @@ record ApiExample(
 
     /** In the order of the document. */
     static final List<String> FILES = Stream.of(
-                    "keys", "queues", "rooms", "logs", "loki", "server", "replication", "cluster", "published")
+                    "keys",
+                    "queues",
+                    "rooms",
+                    "logs",
+                    "logs-analyses",
+                    "loki",
+                    "server",
+                    "replication",
+                    "cluster",
+                    "published")
             .map(name -> "examples-" + name)
             .toList();
 

@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.analysis.store.AnalysisSettings;
 import io.synap.analysis.store.IndexSettings;
 import io.synap.analysis.store.LogSettings;
 import io.synap.analysis.store.MeaningSettings;
@@ -67,6 +68,9 @@ public final class LogWiring implements AutoCloseable {
                 config.backlogBytesMax(),
                 config.requestBytesMax(),
                 config.uploadBytesMax(),
+                new AnalysisSettings(
+                        config.analysesMax(),
+                        Math.min(config.analysesBytesMax(), roomsBytesMax == 0 ? Long.MAX_VALUE : roomsBytesMax / 4)),
                 config.scanCommand().orElse(""),
                 config.scanIcap().orElse(""),
                 config.listenHost(),

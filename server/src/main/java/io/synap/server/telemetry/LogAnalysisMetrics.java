@@ -1,6 +1,7 @@
 package io.synap.server.telemetry;
 
 import io.synap.analysis.store.LogCounters;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -35,6 +36,12 @@ public final class LogAnalysisMetrics implements MetricSource {
                 "logs_problem_lines_total",
                 "Lines that were cut, rejected, dropped or not fully analysed, by problem.",
                 points -> counters.problems.forEach((problem, lines) -> points.add(lines, "problem", problem.text())));
+        to.counter("logs_analyses_total", "Analyses that have ended, and stored ones that were reused.", points -> {
+            for (String outcome : List.of("completed", "failed", "cancelled", "cached")) {
+                points.add(counters.analyses.getOrDefault(outcome, new LongAdder()), "outcome", outcome);
+            }
+        });
+        gauge(to, "pending_analyses", "Analyses that wait or run.", counters.pendingAnalyses);
         count(to, "throttled", "How often a sender was refused or waited for a full backlog.", counters.throttled);
         count(to, "processed_lines", "Lines that the worker has parsed and mined.", counters.processed);
         count(to, "evicted_patterns", "Patterns that were evicted for lack of memory.", counters.evictedPatterns);

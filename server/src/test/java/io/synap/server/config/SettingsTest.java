@@ -104,6 +104,8 @@ class SettingsTest {
                 64 << 20,
                 1 << 30,
                 8,
+                200_000,
+                512 << 20,
                 Optional.empty(),
                 Optional.empty(),
                 "127.0.0.1",
@@ -308,6 +310,8 @@ class SettingsTest {
         others.put("logs.request_bytes_max", "1mb");
         others.put("logs.upload_bytes_max", "50mb");
         others.put("logs.uploads_max", "2");
+        others.put("logs.analyses_max", "10");
+        others.put("logs.analyses_bytes_max", "1mb");
         others.put("logs.scan_command", "clamscan -");
         others.put("logs.scan_icap", "icap://127.0.0.1/scan");
         others.put("logs.listen_host", "127.0.0.2");

@@ -161,6 +161,35 @@ class LogPermissionTest {
     }
 
     @Test
+    void anAnalysisOfARoomNeedsThatRoom() {
+        String rooms = lab.key(List.of(Grant.of("logs:mine", List.of("*")), Grant.of("stream", List.of("*"))), 0);
+        String start = "POST /api/v1/projects/mine/analyses";
+        ask(rooms, "PUT /api/v1/streams/orders", "");
+
+        assertThat(ask(rooms, start, "{\"room\":\"orders\",\"wait\":true}")).startsWith("20");
+        assertThat(ask(mine, start, "{\"room\":\"orders\"}")).contains("read on stream:orders");
+        assertThat(ask(rooms, start, "{\"room\":\"{logs}:records:secret\"}")).startsWith("400");
+    }
+
+    @Test
+    void theAnalysesOfAnotherProjectStayHidden() throws IOException {
+        String hidden = ask(everything, "POST /api/v1/projects/secret/analyses", "{}")
+                .replaceFirst(".*?\"id\":\"([^\"]+).*", "$1");
+        assertThat(ask(mine, "POST /api/v1/projects/mine/analyses", "{}")).startsWith("202");
+
+        assertThat(ask(mine, "GET /api/v1/analyses/" + hidden + "/metrics", "")).contains("read on logs:secret");
+        assertThat(ask(mine, "GET /api/v1/analyses/stream?analysis_id=" + hidden, ""))
+                .startsWith("403");
+        try (SocketClient socket = SocketClient.open(server, "/ws/analysis", "Authorization: Bearer " + mine)) {
+            String later = ask(mine, "POST /api/v1/projects/mine/analyses", "{\"refresh\":true}")
+                    .replaceFirst(".*?\"id\":\"([^\"]+).*", "$1");
+            for (String next = socket.readText(); !next.contains(later); next = socket.readText()) {
+                assertThat(next).doesNotContain("secret");
+            }
+        }
+    }
+
+    @Test
     void aGrantOnLogsAndOneOnRoomsAreApart() {
         assertThat(ask(everything, "GET /api/v1/streams/%7Blogs%7D:records:mine/events", ""))
                 .startsWith("403");

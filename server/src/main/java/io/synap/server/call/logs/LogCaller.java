@@ -24,7 +24,7 @@ record LogCaller(Identity identity, Requester by, String subject, Completions.Re
         return may(identity, right, project);
     }
 
-    private static boolean may(Identity identity, Right right, String project) {
+    static boolean may(Identity identity, Right right, String project) {
         return identity.rights().allow(Domain.LOGS, permission(right), project.getBytes(StandardCharsets.UTF_8));
     }
 
@@ -36,6 +36,13 @@ record LogCaller(Identity identity, Requester by, String subject, Completions.Re
     static void require(Identity identity, Right right, String project) {
         if (!may(identity, right, project)) {
             throw Rights.missing(Domain.LOGS, permission(right), Fields.shorten(project));
+        }
+    }
+
+    @Override
+    public void requireRoom(String room) {
+        if (!identity.rights().allow(Domain.STREAM, Permission.READ, room.getBytes(StandardCharsets.UTF_8))) {
+            throw Rights.missing(Domain.STREAM, Permission.READ, Fields.shorten(room));
         }
     }
 

@@ -4,6 +4,9 @@ import io.synap.analysis.LogAnalysis;
 import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.Reply;
 import io.synap.analysis.command.Request;
+import io.synap.analysis.report.AnalysisCommands;
+import io.synap.analysis.report.AnalysisId;
+import io.synap.analysis.report.Notice;
 import io.synap.analysis.source.Network;
 import io.synap.analysis.store.Catalogue;
 import io.synap.analysis.store.LogCounters;
@@ -21,6 +24,7 @@ import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -187,6 +191,12 @@ public final class LogService implements AutoCloseable {
     /** Executes a command on a thread of the pools. That thread also encodes the reply. */
     <T> CompletableFuture<T> execute(LogCommand command, Request request, Function<Reply, T> encode) {
         return pools.run(command, request.namedProject(), () -> encode.apply(handle(command, request)));
+    }
+
+    /** How an analysis has ended; empty if it has not. */
+    CompletableFuture<Optional<Notice>> endOf(AnalysisId id) {
+        return pools.run(
+                AnalysisCommands.GET, id.project(), () -> analysis().analyses().endOf(id));
     }
 
     private Reply handle(LogCommand command, Request request) throws IOException {

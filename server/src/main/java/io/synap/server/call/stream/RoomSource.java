@@ -111,6 +111,10 @@ final class RoomSource {
         return store.with(start::in);
     }
 
+    LiveSubscription openPart(String room, Parameters arguments, Outlet outlet) {
+        return openPart(Bytes.utf8(room), SubscribeStart.read(arguments, "from", store.access()), outlet);
+    }
+
     /** Opens a subscription to one room that is part of another subscription. */
     LiveSubscription openPart(Bytes room, SubscribeStart start, Outlet outlet) {
         store.room.set(room.toArray());

@@ -7,7 +7,9 @@ import io.synap.server.call.Closing;
 import io.synap.server.call.CommandCall;
 import io.synap.server.call.CommandRegistry;
 import io.synap.server.call.LivePath;
+import io.synap.server.call.LiveSubscription;
 import io.synap.server.call.NameList;
+import io.synap.server.call.Outlet;
 import io.synap.server.call.presence.PresenceFeeds;
 import io.synap.server.completion.RedriveObserver;
 import io.synap.server.stream.GroupCommands;
@@ -93,6 +95,15 @@ public final class StreamFamily {
     public Start start(String room, Parameters arguments) {
         SubscribeStart.Place place = source.place(room, arguments);
         return new Start(place.label().epoch(), place.offset(), place.recovered());
+    }
+
+    /**
+     * Subscribes to a room for another source. It checks no permission.
+     *
+     * @throws io.synap.protocol.error.SynapException ROOM_NOT_FOUND
+     */
+    public LiveSubscription follow(String room, Parameters arguments, Outlet outlet) {
+        return source.openPart(room, arguments, outlet);
     }
 
     /** The paths at which clients subscribe to rooms without a command. */

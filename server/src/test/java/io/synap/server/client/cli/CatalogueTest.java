@@ -111,18 +111,24 @@ class CatalogueTest {
         kv.unwatch                   watch
         kv.watch                     watch
         limit.take                   limit take
+        logs.analysis_metrics        logs analyses metrics
+        logs.bottlenecks             logs bottlenecks
+        logs.compare_analyses        logs analyses compare
         logs.create_project          logs projects create
         logs.create_source           logs sources create
+        logs.delete_analysis         logs analyses delete
         logs.delete_file             logs files delete
         logs.delete_project          logs projects delete
         logs.delete_source           logs sources delete
         logs.find_patterns           logs patterns find
+        logs.get_analysis            logs analyses show
         logs.get_file                logs files show
         logs.get_pattern             logs patterns show
         logs.get_project             logs projects show
         logs.get_source              logs sources show
         logs.ingest                  logs send
         logs.list_all_records        logs read
+        logs.list_analyses           logs analyses list
         logs.list_files              logs files list
         logs.list_patterns           logs patterns list
         logs.list_projects           logs projects list
@@ -132,10 +138,12 @@ class CatalogueTest {
         logs.remine                  logs patterns remine
         logs.restore_project         logs projects restore
         logs.split_pattern           logs patterns split
+        logs.start_analysis          logs analyses start
         logs.start_source            logs sources start
         logs.stats                   logs stats
         logs.stop_source             logs sources stop
         logs.subscribe               logs tail
+        logs.subscribe_analyses      logs analyses watch
         logs.undo_split              logs patterns split
         logs.unsubscribe             logs tail
         logs.update_pattern          logs patterns name

@@ -1,0 +1,301 @@
+package io.synap.analysis.report;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.command.Handler;
+import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.Reply;
+import io.synap.analysis.command.Request;
+import io.synap.analysis.command.Right;
+import io.synap.analysis.pattern.KnownPatterns;
+import io.synap.analysis.pattern.StoredPatterns;
+import io.synap.analysis.records.Selection;
+import io.synap.analysis.store.AnalysisSettings;
+import io.synap.analysis.store.Json;
+import io.synap.analysis.store.LogStore;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.room.RoomInfo;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Starts, lists, shows, compares and deletes analyses. Thread-safe. */
+public final class AnalysisCommands {
+    private static final int NAME_CHARS_MAX = 200;
+    /** The first page of a list is found among so many latest analyses, if they are enough. */
+    private static final int LATEST_MAX = 2000;
+
+    private static final Duration WAIT = Duration.ofSeconds(20);
+    /** Each holds one of the threads that also accept lines. */
+    private static final int WAITING_MAX = 4;
+
+    private static final String ANALYSES = LogCommand.PROJECT + "/analyses";
+    private static final String ANALYSIS = ANALYSES + "/{id}";
+    private static final String ONE = "project:string id:string";
+    private static final String SHOWN = "id:string project:string name:string kind:string file:any room:any"
+            + " filters:object status:string progress:integer error:any created_ms:integer started_ms:any"
+            + " ended_ms:any records:any errors:any anomalies:any score:any result?:object";
+
+    private static final LogCommand START = Selection.declare(
+            LogCommand.of("logs.start_analysis", Right.WRITE, "Starts an analysis of a file, a room or all records.")
+                    .at("POST", ANALYSES)
+                    .takes("project:string file?:string room?:string name?:string refresh?:boolean wait?:boolean")
+                    .answers(SHOWN + " cached:boolean")
+                    .status(202));
+    private static final LogCommand LIST = Analysis.FIELDS.declare(
+            LogCommand.of("logs.list_analyses", Right.READ, "Lists the analyses of a project, the newest first.")
+                    .at("GET", ANALYSES)
+                    .takes("project:string deleted?:boolean count?:boolean"));
+    public static final LogCommand GET = LogCommand.of(
+                    "logs.get_analysis", Right.READ, "Shows an analysis, with its result if it is completed.")
+            .at("GET", ANALYSIS)
+            .takes(ONE)
+            .answers(SHOWN);
+    private static final LogCommand DELETE = LogCommand.of(
+                    "logs.delete_analysis", Right.CONFIGURE, "Cancels an analysis, or deletes one that has ended.")
+            .at("DELETE", ANALYSIS)
+            .takes(ONE + " hard?:boolean")
+            .answers("id:string status:string deleted:boolean removed:boolean");
+    private static final LogCommand COMPARE = LogCommand.of(
+                    "logs.compare_analyses", Right.READ, "Shows what has changed since an earlier analysis.")
+            .at("GET", ANALYSIS + "/comparison")
+            .takes(ONE + " earlier?:string")
+            .answers("id:string earlier:string records:object appeared:array vanished:array changed:array"
+                    + " classes:object durations:array partial:boolean");
+    private static final LogCommand METRICS = LogCommand.of(
+                    "logs.analysis_metrics", Right.READ, "Shows the counts, the times and the quality of an analysis.")
+            .at("GET", "/api/v1/analyses/{id}/metrics")
+            .at("GET", "/api/v1/analyses/{id}/performance-metrics")
+            .takes("id:string")
+            .answers("id:string project:string status:string summary:any quality:any performance:object");
+
+    public static final List<LogCommand> COMMANDS = List.of(START, LIST, GET, DELETE, COMPARE, METRICS);
+
+    private final LogStore store;
+    private final Semaphore waiting = new Semaphore(WAITING_MAX);
+    private volatile @Nullable Runner runner;
+
+    public AnalysisCommands(LogStore store) {
+        this.store = store;
+    }
+
+    public Map<LogCommand, Handler> handlers() {
+        return Map.of(
+                START, this::accept,
+                LIST, this::list,
+                GET, request -> Reply.of(shown(find(id(request)))),
+                DELETE, this::delete,
+                COMPARE, this::compare,
+                METRICS, this::metrics);
+    }
+
+    /** Runs analyses, also those that were interrupted. Further calls do nothing until {@link #stop}. */
+    public synchronized void start() {
+        if (runner == null) {
+            runner = new Runner(store);
+        }
+    }
+
+    public synchronized void stop() {
+        if (runner != null) {
+            runner.close();
+            runner = null;
+        }
+    }
+
+    /**
+     * How an analysis has ended; empty if it has not. It waits for the server.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND
+     */
+    public Optional<Notice> endOf(AnalysisId id) {
+        Analysis analysis = find(id);
+        return analysis.hasEnded() ? Optional.of(Notice.end(id, Optional.of(analysis))) : Optional.empty();
+    }
+
+    private Runner runner() {
+        Runner present = runner;
+        if (present == null) {
+            throw new SynapException(ErrorCode.OVERLOADED, "this server does not run analyses at present; retry");
+        }
+        return present;
+    }
+
+    private Ledger ledger(String project) {
+        return new Ledger(store, store.rooms(project).project());
+    }
+
+    private static AnalysisId id(Request request) {
+        return AnalysisId.parse(request.text("id"), request.project());
+    }
+
+    private Analysis find(AnalysisId id) {
+        return ledger(id.project())
+                .find(id)
+                .filter(found -> found.deletedMs() == 0)
+                .orElseThrow(() -> AnalysisId.notFound(id.text()));
+    }
+
+    private ObjectNode row(Analysis analysis) {
+        Runner present = runner;
+        return analysis.json(present == null ? 0 : present.percent(analysis.id()));
+    }
+
+    private ObjectNode shown(Analysis analysis) {
+        Analysis.Outcome outcome = analysis.state().outcome();
+        return outcome == null
+                ? row(analysis)
+                : row(analysis).set("result", new Ledger(store, analysis.project()).report(outcome));
+    }
+
+    private Reply accept(Request request) {
+        // The answer can be a result.
+        request.caller().require(Right.READ, request.project());
+        ProjectRooms rooms = store.rooms(request.project());
+        String name = request.text("name", "").strip();
+        if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
+            throw Request.invalid("name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
+        }
+        boolean waits = request.flag("wait");
+        Scope scope = Scope.of(request, store);
+        RoomInfo backlog = rooms.backlog();
+        // A project without lines has no checkpoint that reaches the end of its input.
+        long inputEnd = backlog.length() == 0 ? rooms.checkpoint().inputOffset() : backlog.nextOffset();
+        String fingerprint = scope.fingerprint(store, rooms, inputEnd);
+        Ledger ledger = new Ledger(store, rooms.project());
+        Optional<Analysis> same = request.flag("refresh") ? Optional.empty() : ledger.withFingerprint(fingerprint);
+        if (same.isPresent()) {
+            Notice.end(AnalysisId.parse(same.get().id()), same).reportTo(request.caller());
+            store.counters().analysisEnded("cached");
+            return Reply.of(200, shown(same.get()).put("cached", true));
+        }
+        Analysis analysis = new Analysis(
+                ledger.newId().text(), name, scope, inputEnd, store.clock().millis(), Analysis.State.NEW, 0);
+        Job job = runner().accept(analysis, request.caller());
+        if (waits && waiting.tryAcquire()) {
+            try {
+                job.await(WAIT);
+            } finally {
+                waiting.release();
+            }
+            analysis = ledger.find(job.id()).orElse(analysis);
+        }
+        return Reply.of(analysis.hasEnded() ? 200 : 0, shown(analysis).put("cached", false));
+    }
+
+    private Reply list(Request request) {
+        Ledger ledger = ledger(request.project());
+        Ledger.Use use = ledger.use();
+        boolean isFirstPage = Stream.of("cursor", "order_by", "order").noneMatch(request::has);
+        JsonNode page = null;
+        if (isFirstPage && !request.flag("count") && use.count() > LATEST_MAX) {
+            page = latestPage(request, ledger);
+        }
+        page = page == null ? page(request, ledger.from(0)) : page;
+        AnalysisSettings limits = store.settings().analyses();
+        page.withObjectProperty("metadata")
+                .putObject("kept")
+                .put("count", use.count())
+                .put("count_max", limits.countMax())
+                .put("bytes", use.bytes())
+                .put("bytes_max", limits.bytesMax());
+        return Reply.of(page);
+    }
+
+    /** Null unless the latest events fill the page with analyses that were accepted after all earlier events. */
+    private @Nullable JsonNode latestPage(Request request, Ledger ledger) {
+        long from = Math.max(0, ledger.end() - LATEST_MAX);
+        JsonNode page = page(request, ledger.from(from));
+        if (!page.path("metadata").hasNonNull("cursor")
+                || page.path("data")
+                        .valueStream()
+                        .anyMatch(
+                                row -> AnalysisId.parse(row.path("id").asText()).offset() < from)) {
+            return null;
+        }
+        page.withObjectProperty("metadata").putNull("total");
+        return page;
+    }
+
+    private JsonNode page(Request request, Stream<Analysis> analyses) {
+        boolean deleted = request.flag("deleted");
+        Stream<Analysis> rows = analyses.filter(each -> (each.deletedMs() != 0) == deleted);
+        return ((Reply.Value) Analysis.FIELDS.answer(request, rows, this::row)).json();
+    }
+
+    private Reply delete(Request request) {
+        boolean hard = request.flag("hard");
+        AnalysisId id = id(request);
+        Ledger ledger = ledger(id.project());
+        Runner present = runner();
+        long now = store.clock().millis();
+        Analysis after = ledger.change(id, before -> {
+                    if (before.deletedMs() != 0 && !hard) {
+                        throw AnalysisId.notFound(id.text());
+                    }
+                    return before.hasEnded()
+                            ? before.deleted(now)
+                            : before.ended(Analysis.CANCELLED, "it was cancelled", null, now);
+                })
+                .orElseThrow(() -> AnalysisId.notFound(id.text()));
+        present.ended(id, Optional.of(after));
+        if (hard) {
+            ledger.remove(id);
+        }
+        return Reply.of(Json.MAPPER
+                .createObjectNode()
+                .put("id", id.text())
+                .put("status", after.status())
+                .put("deleted", hard || after.deletedMs() != 0)
+                .put("removed", hard));
+    }
+
+    private Reply compare(Request request) {
+        Analysis later = find(id(request));
+        Ledger ledger = ledger(request.project());
+        Inventory after = ledger.inventory(outcome(later));
+        Analysis earlier = request.has("earlier")
+                ? find(AnalysisId.parse(request.text("earlier"), request.project()))
+                : ledger.before(later)
+                        .orElseThrow(() -> new SynapException(
+                                ErrorCode.ANALYSIS_NOT_FOUND, "no earlier analysis of this kind is completed"));
+        KnownPatterns known = new StoredPatterns(store.rooms(request.project())).known();
+        return Reply.of(Comparison.of(later.id(), after, earlier.id(), ledger.inventory(outcome(earlier)), known));
+    }
+
+    private static Analysis.Outcome outcome(Analysis analysis) {
+        Analysis.Outcome outcome = analysis.state().outcome();
+        if (outcome == null) {
+            throw Request.invalid("the analysis " + analysis.id() + " has no result; it is " + analysis.status());
+        }
+        return outcome;
+    }
+
+    private Reply metrics(Request request) {
+        AnalysisId id = AnalysisId.parse(request.text("id"));
+        request.caller().require(Right.READ, id.project());
+        Analysis analysis = find(id);
+        ObjectNode shown = shown(analysis);
+        JsonNode report = shown.path("result");
+        ObjectNode json = shown.retain("id", "project", "status");
+        json.set("summary", report.get("summary"));
+        json.set("quality", report.get("quality"));
+        Analysis.State state = analysis.state();
+        long end = analysis.hasEnded() ? state.endedMs() : store.clock().millis();
+        long start = state.startedMs() == 0 ? end : state.startedMs();
+        Analysis.Outcome outcome = state.outcome();
+        json.putObject("performance")
+                .put("queued_ms", Math.max(0, start - analysis.createdMs()))
+                .put("running_ms", Math.max(0, end - start))
+                .put("attempts", state.attempts())
+                .put("records_per_second", outcome == null ? null : outcome.records() * 1000 / Math.max(1, end - start))
+                .put("stored_bytes", outcome == null ? null : outcome.bytes());
+        return Reply.of(json);
+    }
+}

@@ -1,0 +1,104 @@
+package io.synap.analysis.report;
+
+import io.synap.analysis.command.Request;
+import io.synap.analysis.store.Json;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.room.NewEvent;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** An analysis that has not ended, on the server that runs it. Thread-safe. */
+final class Job {
+    /** After so long without a further line, an analysis stops waiting for its lines. */
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    private final AnalysisId id;
+    private final Request.@Nullable Caller caller;
+    private final BlockingRooms<byte[]> rooms;
+
+    private final CountDownLatch running = new CountDownLatch(1);
+    private volatile int percent;
+    private volatile long markOffset;
+    private long arrived = -1;
+    private long arrivedNanos;
+
+    /**
+     * @param caller null if another process has accepted it
+     * @param markOffset of its event in the room of the queue; -1 if it has none
+     */
+    Job(AnalysisId id, Request.@Nullable Caller caller, BlockingRooms<byte[]> rooms, long markOffset) {
+        this.id = id;
+        this.caller = caller;
+        this.rooms = rooms;
+        this.markOffset = markOffset;
+    }
+
+    AnalysisId id() {
+        return id;
+    }
+
+    boolean isOver() {
+        return running.getCount() == 0;
+    }
+
+    /** Returns when it is over, or after this time. */
+    void await(Duration time) {
+        try {
+            var _ = running.await(time.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+            throw new SynapException(ErrorCode.SHUTTING_DOWN);
+        }
+    }
+
+    int percent() {
+        return percent;
+    }
+
+    /** Leaves the event by which the next leader finds it. */
+    void mark() {
+        markOffset = rooms.publish(Runner.QUEUE, NewEvent.of(new byte[0]).key(id.text()))
+                .offset();
+    }
+
+    /** @param lines any number that grows while its lines arrive */
+    synchronized boolean keepsWaiting(long lines) {
+        if (lines != arrived) {
+            arrived = lines;
+            arrivedNanos = System.nanoTime();
+        }
+        return System.nanoTime() - arrivedNanos < PATIENCE.toNanos();
+    }
+
+    synchronized void announce(String status, int progress) {
+        if (!isOver()) {
+            percent = progress;
+            publish(Notice.progress(id, status, progress));
+        }
+    }
+
+    /** The mark goes last, so that the next leader repeats a notice that a crash has prevented. */
+    synchronized void end(Optional<Analysis> ended) {
+        if (!isOver()) {
+            Notice notice = Notice.end(id, ended);
+            publish(notice);
+            if (markOffset >= 0) {
+                ProjectRooms.unless(ErrorCode.EVENT_NOT_FOUND, () -> rooms.remove(Runner.QUEUE, markOffset));
+            }
+            running.countDown();
+            if (caller != null) {
+                notice.reportTo(caller);
+            }
+        }
+    }
+
+    private void publish(Notice notice) {
+        rooms.publish(Notice.ROOM, NewEvent.of(Json.write(notice)).key(id.text()));
+    }
+}

@@ -1,0 +1,259 @@
+package io.synap.analysis.report;
+
+import io.synap.analysis.command.Request;
+import io.synap.analysis.records.Selection;
+import io.synap.analysis.store.LogStore;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.codec.Codec;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.room.From;
+import io.synap.client.room.RoomSettings;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the analyses while this server may write. The projects take turns, and each uses at most one thread. An analysis that waits
+ * for its lines uses none. Threads exist only while there is work. Thread-safe.
+ */
+final class Runner implements AutoCloseable {
+    /** Has an event for each analysis that has not ended; its key is the id. */
+    static final String QUEUE = ProjectRooms.PREFIX + "analysis-queue";
+
+    static final int PROJECT_JOBS_MAX = 100;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Runner.class);
+    private static final int JOBS_MAX = 1000;
+    private static final int THREADS = 2;
+    private static final int ATTEMPTS_MAX = 3;
+    private static final long LINES_PAUSE_MILLIS = 25;
+    private static final long FAILURE_PAUSE_MILLIS = 1000;
+    private static final long NOTICE_PAUSE_NANOS = Duration.ofMillis(100).toNanos();
+
+    private final LogStore store;
+    private final BlockingRooms<byte[]> rooms;
+    private final ScheduledThreadPoolExecutor threads = new ScheduledThreadPoolExecutor(
+            THREADS,
+            Thread.ofPlatform().name("synap-logs-analysis-", 1).daemon().factory(),
+            new ThreadPoolExecutor.DiscardPolicy());
+
+    private final Map<String, Job> jobs = new ConcurrentHashMap<>();
+    /** The jobs that wait for their turn. A project is here while it has a task of the threads. Guarded by this. */
+    private final Map<String, ArrayDeque<Job>> lanes = new HashMap<>();
+
+    /** Continues the analyses that an earlier leader has left. */
+    Runner(LogStore store) {
+        this.store = store;
+        rooms = store.client().rooms(Codec.bytes()).blocking();
+        threads.setKeepAliveTime(1, TimeUnit.SECONDS);
+        threads.allowCoreThreadTimeOut(true);
+        threads.execute(this::recover);
+    }
+
+    private void recover() {
+        try {
+            ProjectRooms.unless(
+                    ErrorCode.ROOM_NOT_FOUND,
+                    () -> new ProjectRooms(store.client(), "")
+                            .events(QUEUE, From.first())
+                            .forEach(mark -> {
+                                Job job = new Job(AnalysisId.parse(mark.key().orElse("")), null, rooms, mark.offset());
+                                if (jobs.putIfAbsent(job.id().text(), job) == null) {
+                                    enqueue(job);
+                                }
+                            }));
+        } catch (RuntimeException failed) {
+            if (!threads.isShutdown()) {
+                LOG.warn(
+                        "the queue of analyses cannot be read; the next attempt is in a second: {}", failed.toString());
+                var _ = threads.schedule(this::recover, FAILURE_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            }
+        }
+    }
+
+    /**
+     * Returns when the analysis is on disk.
+     *
+     * @throws SynapException TOO_MANY_REQUESTS
+     */
+    Job accept(Analysis analysis, Request.Caller caller) {
+        Job job = new Job(AnalysisId.parse(analysis.id()), caller, rooms, -1);
+        reserve(job);
+        try {
+            rooms.getOrCreate(QUEUE, RoomSettings.unchanged().compactByKey(true));
+            rooms.getOrCreate(Notice.ROOM, Notice.KEPT);
+            job.mark();
+            job.announce(Analysis.QUEUED, 0);
+            new Ledger(store, job.id().project()).put(analysis);
+        } finally {
+            // Also after a failure, because the write may have happened. Its turn finds that out.
+            enqueue(job);
+        }
+        return job;
+    }
+
+    private synchronized void reserve(Job job) {
+        String project = job.id().project();
+        long own = jobs.values().stream()
+                .filter(each -> each.id().project().equals(project))
+                .count();
+        if (own >= PROJECT_JOBS_MAX || jobs.size() >= JOBS_MAX) {
+            throw new SynapException(
+                    ErrorCode.TOO_MANY_REQUESTS,
+                    "at most " + PROJECT_JOBS_MAX + " analyses of a project and " + JOBS_MAX
+                            + " of a server wait or run; retry later");
+        }
+        jobs.put(job.id().text(), job);
+    }
+
+    int percent(String id) {
+        Job job = jobs.get(id);
+        return job == null ? 0 : job.percent();
+    }
+
+    private synchronized void count() {
+        store.counters().pendingAnalyses.set(threads.isShutdown() ? 0 : jobs.size());
+    }
+
+    /** Tells everyone about an end that is stored, and stops the calculation. */
+    void ended(AnalysisId id, Optional<Analysis> analysis) {
+        Job job = jobs.get(id.text());
+        if (job != null) {
+            job.end(analysis);
+            if (jobs.remove(id.text(), job)) {
+                count();
+                store.counters().analysisEnded(analysis.map(Analysis::status).orElse(Analysis.CANCELLED));
+            }
+        }
+    }
+
+    private synchronized void enqueue(Job job) {
+        String project = job.id().project();
+        if (!lanes.containsKey(project)) {
+            threads.execute(() -> turn(project));
+        }
+        ArrayDeque<Job> lane = lanes.computeIfAbsent(project, _ -> new ArrayDeque<>());
+        lane.removeIf(Job::isOver);
+        lane.add(job);
+        count();
+    }
+
+    /** Null ends the lane. */
+    private synchronized @Nullable Job next(String project) {
+        Job job = Objects.requireNonNull(lanes.get(project)).poll();
+        if (job == null) {
+            lanes.remove(project);
+        }
+        return job;
+    }
+
+    private void turn(String project) {
+        Job job = next(project);
+        if (job == null) {
+            return;
+        }
+        long pauseMillis = FAILURE_PAUSE_MILLIS;
+        try {
+            attempt(job);
+            pauseMillis = job.isOver() ? 0 : LINES_PAUSE_MILLIS;
+        } catch (RuntimeException unwritable) {
+            if (!threads.isShutdown()) {
+                LOG.warn(
+                        "the end of the analysis {} cannot be stored yet: {}",
+                        job.id().text(),
+                        unwritable.toString());
+            }
+        } finally {
+            if (!job.isOver()) {
+                enqueue(job);
+            }
+            var _ = threads.schedule(() -> turn(project), pauseMillis, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void attempt(Job job) {
+        Ledger ledger = new Ledger(store, job.id().project());
+        Optional<Analysis> analysis = ledger.find(job.id());
+        try {
+            if (analysis.isPresent() && !analysis.get().hasEnded()) {
+                analysis = run(job, ledger, analysis.get());
+            }
+        } catch (RuntimeException | OutOfMemoryError failed) {
+            if (threads.isShutdown()) {
+                return;
+            }
+            String reason = reason(job, failed);
+            analysis = ledger.change(job.id(), each -> each.ended(Analysis.FAILED, reason, null, now()));
+        }
+        if (analysis.map(Analysis::hasEnded).orElse(true)) {
+            ended(job.id(), analysis);
+        }
+    }
+
+    /** Returns the analysis as it is stored afterwards. */
+    private Optional<Analysis> run(Job job, Ledger ledger, Analysis analysis) {
+        if (analysis.state().attempts() >= ATTEMPTS_MAX) {
+            throw new SynapException(ErrorCode.INTERNAL, "it was interrupted " + ATTEMPTS_MAX + " times");
+        }
+        Calculation calculation = new Calculation(store, analysis);
+        OptionalLong awaited = calculation.awaitedLines();
+        if (awaited.isPresent() && job.keepsWaiting(awaited.getAsLong())) {
+            return Optional.of(analysis);
+        }
+        var _ = ledger.change(job.id(), each -> each.hasEnded() ? each : each.started(now()));
+        job.announce(Analysis.RUNNING, 0);
+        String fingerprint = calculation.fingerprint();
+        Optional<Calculation.Result> result = calculation.run(progress(job));
+        return ledger.change(
+                job.id(),
+                each -> each.hasEnded() || result.isEmpty()
+                        ? each
+                        : each.ended(
+                                Analysis.COMPLETED, "", ledger.putResult(each.id(), fingerprint, result.get()), now()));
+    }
+
+    private Selection.Progress progress(Job job) {
+        long[] noticeNanos = {System.nanoTime()};
+        return share -> {
+            int percent = Math.min(99, (int) (share * 100));
+            if (percent > job.percent() && System.nanoTime() - noticeNanos[0] > NOTICE_PAUSE_NANOS) {
+                noticeNanos[0] = System.nanoTime();
+                job.announce(Analysis.RUNNING, percent);
+            }
+            return !job.isOver() && !threads.isShutdown();
+        };
+    }
+
+    private static String reason(Job job, Throwable failed) {
+        if (failed instanceof SynapException || failed instanceof SynapClientException) {
+            return String.valueOf(failed.getMessage());
+        }
+        LOG.warn("the analysis {} has failed", job.id().text(), failed);
+        return "internal error; the reason is in the log of the server";
+    }
+
+    private long now() {
+        return store.clock().millis();
+    }
+
+    /** The analyses stay as they are stored, for the next leader. */
+    @Override
+    public void close() {
+        threads.shutdownNow();
+        count();
+    }
+}

@@ -1,0 +1,103 @@
+package io.synap.analysis.report;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.command.Request;
+import io.synap.analysis.records.RecordQuery;
+import io.synap.analysis.store.Json;
+import io.synap.analysis.store.LogStore;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.upload.StoredFile;
+import io.synap.client.room.RoomInfo;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * What an analysis reads: a file, a room, or else all records of its project. Immutable.
+ *
+ * @param filters on the records, ordered by name
+ */
+record Scope(String file, String room, ObjectNode filters) {
+    private static final int BYTES_MAX = 4096;
+    private static final Set<String> NO_FILTERS = Set.of("project", "file", "room", "name", "refresh", "wait");
+
+    /** Checks that it exists, and that the caller may read it. */
+    static Scope of(Request request, LogStore store) {
+        ObjectNode filters = Json.MAPPER.createObjectNode();
+        request.arguments()
+                .propertyStream()
+                .filter(each ->
+                        !NO_FILTERS.contains(each.getKey()) && !each.getValue().isNull())
+                .sorted(Map.Entry.comparingByKey())
+                .forEach(each -> filters.set(each.getKey(), each.getValue()));
+        Scope scope = new Scope(request.text("file", ""), request.text("room", ""), filters);
+        if (Json.write(scope).length > BYTES_MAX) {
+            throw Request.invalid("the filters of an analysis have at most " + BYTES_MAX + " bytes");
+        }
+        var _ = RecordQuery.filter(filters);
+        if (request.time("from", Long.MIN_VALUE) >= request.time("to", Long.MAX_VALUE)) {
+            throw Request.invalid("from must be before to");
+        }
+        if (request.has("file") && (request.has("room") || request.has("source"))) {
+            throw Request.invalid("an analysis of a file has no room and no source");
+        }
+        if (request.has("file")) {
+            var _ = scope.storedFile(store, request.project());
+        }
+        if (request.has("room")) {
+            if (scope.room().isEmpty() || scope.room().startsWith(ProjectRooms.PREFIX)) {
+                throw Request.invalid("room must name a room that does not start with " + ProjectRooms.PREFIX);
+            }
+            request.caller().requireRoom(scope.room());
+        }
+        return scope;
+    }
+
+    String kind() {
+        return !file.isEmpty() ? "file" : !room.isEmpty() ? "room" : "range";
+    }
+
+    /** @throws SynapException FILE_NOT_FOUND */
+    StoredFile storedFile(LogStore store, String project) {
+        return store.catalogue()
+                .find(StoredFile.KIND, project, LogStore.checkId("file", file))
+                .filter(found -> found.deletedMillis() == 0)
+                .orElseThrow(() -> new SynapException(ErrorCode.FILE_NOT_FOUND, "no file has the id '" + file + "'"));
+    }
+
+    /**
+     * Changes with everything that a result depends on.
+     *
+     * @param inputEnd the end of the project's input that counts; edits of patterns pass through it too
+     */
+    String fingerprint(LogStore store, ProjectRooms rooms, long inputEnd) {
+        RoomInfo read = rooms.rooms().info(room.isEmpty() ? rooms.records() : room);
+        List<Object> parts = new ArrayList<>(List.of(
+                this, version(read), store.catalogue().project(rooms.project()).timeZone()));
+        ProjectRooms.unless(
+                ErrorCode.ROOM_NOT_FOUND, () -> parts.add(version(rooms.rooms().info(rooms.classes()))));
+        if (room.isEmpty()) {
+            parts.add(List.of(inputEnd, rooms.checkpoint().remineOffset()));
+            parts.add(new TreeSet<>(StoredFile.deletedIds(store.catalogue(), rooms.project())));
+        }
+        if (!file.isEmpty()) {
+            parts.add(storedFile(store, rooms.project()));
+        }
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(Json.write(parts)), 0, 12);
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
+    private static List<Long> version(RoomInfo room) {
+        return List.of(room.epoch(), room.nextOffset(), room.length());
+    }
+}

@@ -1,0 +1,123 @@
+package io.synap.analysis.report;
+
+import io.synap.analysis.duration.Steps;
+import io.synap.analysis.parse.Chars;
+import io.synap.analysis.parse.Entry;
+import io.synap.analysis.parse.Level;
+import io.synap.analysis.pattern.KnownPatterns;
+import io.synap.analysis.records.RecordQuery.Found;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Counts records: all of them, and by level, by pattern and by time. Its memory is bounded. Confined to one thread. */
+final class Tally {
+    /** Each takes at most about 2 KB. */
+    static final int PATTERNS_MAX = 10_000;
+
+    static final int TEXT_CHARS_MAX = 500;
+
+    /** The first patterns keep longer examples, because the class can depend on the end of a stack trace. */
+    private static final int LONG_EXAMPLES_MAX = 500;
+
+    private static final int LONG_CHARS_MAX = 8000;
+
+    /** The records of one pattern. */
+    static final class Counted {
+        final String id;
+        String template = "";
+        /** The first record with the most severe level. */
+        String example = "";
+
+        Level level = Level.UNKNOWN;
+        long count;
+        long firstMillis = Long.MAX_VALUE;
+        long lastMillis = Long.MIN_VALUE;
+
+        private Counted(String id) {
+            this.id = id;
+        }
+
+        private void add(Found record, int exampleChars) {
+            if (count++ == 0 || record.entry().level().compareTo(level) > 0) {
+                level = record.entry().level();
+                template = Chars.cut(record.stored().template(), TEXT_CHARS_MAX);
+                example = Chars.cut(record.entry().body(), exampleChars);
+            }
+            firstMillis = Math.min(firstMillis, record.timeMillis());
+            lastMillis = Math.max(lastMillis, record.timeMillis());
+        }
+    }
+
+    /** All records as if they had one pattern. */
+    final Counted all = new Counted("");
+
+    long lines;
+    long errors;
+    /** Records whose patterns were not counted, because there were too many. */
+    long uncounted;
+
+    private final Map<String, Counted> patterns = new HashMap<>();
+    private final Map<Level, Long> levels = new EnumMap<>(Level.class);
+    private final Steps steps = new Steps();
+    private long parsed;
+    private long mined;
+
+    void add(Found record) {
+        Entry entry = record.entry();
+        lines += entry.lines();
+        if (entry.continuation()) {
+            return;
+        }
+        int error = entry.level().compareTo(Level.ERROR) >= 0 ? 1 : 0;
+        all.add(record, 1);
+        errors += error;
+        levels.merge(entry.level(), 1L, Long::sum);
+        steps.add(record.timeMillis(), error);
+        parsed += entry.format().equals(Entry.UNPARSED) ? 0 : 1;
+        if (record.patternId().isEmpty()) {
+            return;
+        }
+        mined++;
+        if (patterns.size() < PATTERNS_MAX || patterns.containsKey(record.patternId())) {
+            patterns.computeIfAbsent(record.patternId(), Counted::new)
+                    .add(record, patterns.size() <= LONG_EXAMPLES_MAX ? LONG_CHARS_MAX : TEXT_CHARS_MAX);
+        } else {
+            uncounted++;
+        }
+    }
+
+    /** The most frequent first, with their present templates. */
+    List<Counted> patterns(KnownPatterns known) {
+        patterns.forEach((id, each) ->
+                known.find(id).ifPresent(present -> each.template = Chars.cut(present.template(), TEXT_CHARS_MAX)));
+        return patterns.values().stream()
+                .sorted(Comparator.comparingLong((Counted each) -> -each.count).thenComparing(each -> each.id))
+                .toList();
+    }
+
+    Map<String, Long> levels() {
+        Map<String, Long> counts = new LinkedHashMap<>();
+        levels.forEach((level, count) -> counts.put(level.text(), count));
+        return counts;
+    }
+
+    /** Null without records. */
+    @Nullable
+    Double accuracy() {
+        return all.count == 0 ? null : (parsed + mined) / (2.0 * all.count);
+    }
+
+    List<Report.Step> timeline() {
+        List<Report.Step> timeline = new ArrayList<>();
+        steps.byStart()
+                .forEach((start, step) ->
+                        timeline.add(new Report.Step(start, steps.widthMillis(), step.count(), (long) step.sum())));
+        return timeline;
+    }
+}
