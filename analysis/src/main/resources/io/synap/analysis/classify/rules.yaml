@@ -6,7 +6,8 @@ rules:
     any: [error, err, fail, failed, failing, failure, exception, fatal, panic, warning, warn, cannot, could not, unable, denied,
       refused, rejected, invalid, illegal, timed out, abort, aborted, aborting, crash, crashed, not found, no such, unexpected,
       unexpectedly, abnormal, abnormally, corrupt, corrupted, broken, unavailable, unreachable, exceeded, too many, traceback,
-      not allowed, not permitted, not supported, unsupported, bad, malformed, lost, missing, did not, does not exist, forbidden]
+      not allowed, not permitted, not supported, unsupported, bad, malformed, lost, missing, did not, does not exist, forbidden,
+      not connected, too old]
     unless: [no error, 0 error, without error, error 0, failed 0, 0 failed, 0 failure, failure 0, err 0, error nil, error null, err nil]
   - id: recovers
     severity: low
@@ -41,7 +42,7 @@ rules:
   - id: assertion
     category: code
     weight: 9
-    any: [assertion, assert failed, invariant, should never happen, should not happen, unreachable code, kernel bug, data race]
+    any: [assertion, assert, invariant, should never happen, should not happen, unreachable code, kernel bug, data race]
   - id: crash
     category: code
     weight: 8
@@ -49,6 +50,11 @@ rules:
     any: [segfault, segmentation fault, SIGSEGV, SIGABRT, SIGILL, SIGFPE, SEGV, signal 11, core dumped, dumped core,
       illegal instruction, invalid opcode, privileged instruction, general protection, access violation, double free,
       use after free, stack smashing, buffer overflow, heap corruption, floating point exception, unaligned access, misaligned]
+  - id: trap
+    category: code
+    weight: 5
+    any: [trap, program interrupt, program check, storage interrupt, store interrupt, data abort, page fault, protection fault,
+      alignment, unimplemented, instruction address, data address, fault address, instruction pointer, program counter]
   - id: deadlock
     category: code
     weight: 7
@@ -89,11 +95,12 @@ rules:
     any: [machine check, MCE, hardware error, hardware failure, parity error, uncorrectable, correctable error, ECC error,
       bus error, over temperature, overheating, temperature above, fan failure, power failure, power supply, link is down,
       link down, carrier lost, PCIe ... error, fallen off the bus]
+    unless: [architecture supported, reporting enabled]
   - id: device
     category: infrastructure
     weight: 4
     any: [hardware, parity, ECC, EDAC, DIMM, DDR, DRAM, SRAM, temperature, thermal, voltage, fan, power, firmware, BIOS, ACPI, PCI,
-      USB, SCSI, SATA, NVMe, NIC, IRQ, NMI, DMA, TLB, sensor, battery, chip, ethernet, infiniband, disk]
+      USB, SCSI, SATA, NVMe, NIC, IRQ, NMI, DMA, TLB, sensor, battery, charging, watt, chip, ethernet, infiniband, disk]
   - id: kernel
     category: infrastructure
     weight: 8
@@ -133,8 +140,14 @@ rules:
   - id: machine
     category: infrastructure
     weight: 2
-    any: [timeout, network, socket, connection, node, link, memory, cpu, kernel, device, replica, quorum, leader, heartbeat, peer, slow,
-      IOException, corrupt, corrupted, unavailable, interrupt, packet, mount, volume, lease, disconnected]
+    any: [timeout, network, socket, connection, node, link, memory, cpu, device, replica, quorum, leader, heartbeat, peer, slow,
+      IOException, corrupt, corrupted, unavailable, packet, mount, volume, lease, disconnected]
+  - id: transfer
+    category: infrastructure
+    weight: 3
+    any: [datanode, namenode, broker, cluster, contacting, communication, communicating, not connected, address change, bad message,
+      error reading, error writing, error sending, error receiving, failed to read, failed to write, failed to send, failed to receive,
+      read error, write error, read failed, write failed, send failed, OutputStream, InputStream]
 
   # Configuration
   - id: setting
@@ -150,7 +163,7 @@ rules:
     category: configuration
     weight: 7
     any: [permission denied, EACCES, EPERM, operation not permitted, PermissionError, AccessDeniedException, AccessControlException,
-      insufficient privilege, insufficient permission, requires ... permission, not authorized to perform, avc denied,
+      insufficient privilege, insufficient permission, requires ... permission, does not hold, not authorized to perform, avc denied,
       apparmor denied, must be root, bad ownership, is forbidden ... user, access denied for user, pg_hba.conf, NOAUTH, WRONGPASS,
       InvalidAccessKeyId, SignatureDoesNotMatch, unable to locate credentials, NoCredentialsError, invalid api key]
   - id: missing-file
@@ -185,12 +198,13 @@ rules:
     weight: 4
     any: [config, configuration, conf, setting, not set, not specified, not enabled, is disabled, not supported, unsupported, incompatible,
       using default, please set, consider increasing, does not exist, failed to load, unable to load, cannot load, could not load,
+      error loading, too big, too old, failed to register, failure registering, register ... failed,
       access denied, SecurityException, license, keystore, truststore]
   - id: absent
     category: configuration
     weight: 3
     any: [not found, missing, no such, cannot find, could not find, unable to find, cannot open, could not open, failed to open,
-      unable to open, permission, option, property, version, module, plugin, disabled, certificate, policy]
+      unable to open, permission, from file, property, version, module, plugin, disabled, certificate, policy]
 
   # External
   - id: login
@@ -198,7 +212,8 @@ rules:
     weight: 8
     severity: low
     any: [failed password, invalid user, illegal user, unknown user, user unknown, authentication failure, authentication failed,
-      auth fail, failed login, login failed, login failure, invalid password, wrong password, incorrect password, bad credentials,
+      auth fail, not authenticate, failed to authenticate, unable to authenticate,
+      failed login, login failed, login failure, invalid password, wrong password, incorrect password, bad credentials,
       invalid credentials, failed publickey, authentication attempts, account ... locked, token ... expired, expired token, jwt expired,
       invalid token, CSRF]
   - id: scan
@@ -222,6 +237,12 @@ rules:
     severity: low
     any: [ClientAbortException, client ... closed connection, client disconnected, client aborted, client timed out, closed by client,
       request aborted, client has closed, data from client, data to client, TLS handshake error from, SSL_do_handshake]
+  - id: client-connection
+    category: external
+    weight: 8
+    severity: low
+    any: [connection reset, connection closed, broken pipe, not connected, ECONNRESET, EPIPE]
+    with: [client address, from client, to client, by client, sshd, ftpd, smtpd]
   - id: provider
     category: external
     weight: 8
@@ -242,4 +263,4 @@ rules:
   - id: caller
     category: external
     weight: 3
-    any: [client, sshd, ftpd, login, password, authentication, forbidden, remote host]
+    any: [from client, to client, by client, client address, client ip, sshd, ftpd, login, password, authentication, forbidden, remote host]
