@@ -1,5 +1,6 @@
 package io.synap.analysis;
 
+import io.synap.analysis.classify.ClassCommands;
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.duration.BottleneckCommands;
@@ -52,6 +53,7 @@ public final class LogAnalysis implements AutoCloseable {
         handlers.putAll(files.handlers());
         handlers.putAll(new ProjectCommands(store, sources, files).handlers());
         handlers.putAll(new PatternCommands(store).handlers());
+        handlers.putAll(new ClassCommands(store).handlers());
         handlers.putAll(new RecordCommands(store).handlers());
         handlers.putAll(new LokiApi(store, index).handlers());
         analyses = new AnalysisCommands(store);
@@ -67,6 +69,7 @@ public final class LogAnalysis implements AutoCloseable {
         all.addAll(FileCommands.COMMANDS);
         all.addAll(MeaningCommands.COMMANDS);
         all.addAll(PatternCommands.COMMANDS);
+        all.addAll(ClassCommands.COMMANDS);
         all.addAll(RecordCommands.COMMANDS);
         all.addAll(LokiApi.COMMANDS);
         all.addAll(AnalysisCommands.COMMANDS);

@@ -1,6 +1,7 @@
 package io.synap.analysis.classify;
 
 import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -17,6 +18,10 @@ public enum Category {
     CONFIGURATION,
     /** The services of others, and clients and users. */
     EXTERNAL;
+
+    /** In their order. */
+    public static final List<String> TEXTS =
+            Stream.of(values()).map(Category::text).toList();
 
     static final String CHOICES = "code, infrastructure, configuration, external or none";
 

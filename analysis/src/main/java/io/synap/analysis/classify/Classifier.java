@@ -2,6 +2,7 @@ package io.synap.analysis.classify;
 
 import io.synap.analysis.classify.Classification.Evidence;
 import io.synap.analysis.parse.Level;
+import io.synap.analysis.pattern.SampledPattern;
 import io.synap.analysis.store.LogStore;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,8 +20,10 @@ public final class Classifier {
     private static final int CAUSE_WEIGHT = 7;
 
     private static final double CORRECTION_WEIGHT = 100;
-    /** Of a correction for a template with the same words. */
-    private static final double SIMILAR_WEIGHT = 24;
+    /** Of a correction for a template with the same words. It falls with the square of the similarity. */
+    private static final double SIMILAR_WEIGHT = 36;
+    /** Any evidence for a severity outweighs the level, so a distant template gives none. */
+    private static final double SEVERITY_SIMILARITY = 0.5;
     /** "opened" and "failed" can be the only difference, so only a close template decides whether there is an error at all. */
     private static final double CLOSE_SIMILARITY = 0.75;
     /** Counts against every category, so that weak evidence gives a low confidence. */
@@ -50,10 +53,6 @@ public final class Classifier {
         return new Classifier(RuleFile.read(content.rules()), content.corrections());
     }
 
-    Corrections corrections() {
-        return corrections;
-    }
-
     /**
      * Classifies a pattern. It finds the pattern's own correction by the template.
      *
@@ -64,6 +63,15 @@ public final class Classifier {
         return classify(List.of(), template, level, example);
     }
 
+    /** Classifies a stored pattern, as its details show it. */
+    public Classification classify(SampledPattern pattern) {
+        return classify(
+                pattern.ids(),
+                pattern.summary().template(),
+                pattern.summary().severity(),
+                pattern.example().get());
+    }
+
     /** @param ids of the pattern, the present one first; they find its correction also after its template has changed */
     public Classification classify(List<String> ids, String template, String level, String example) {
         Level parsed = Level.of(level);
@@ -72,7 +80,9 @@ public final class Classifier {
         boolean isError = parsed.compareTo(Level.WARN) >= 0;
         List<Correction> own = corrections.of(ids, template);
         if (!own.isEmpty()) {
-            evidence.add(evidence("correction:", own.getFirst(), "", CORRECTION_WEIGHT));
+            Correction first = own.getFirst();
+            evidence.add(new Evidence(
+                    "correction:" + first.patternId(), first.category(), first.severity(), "", CORRECTION_WEIGHT));
             isError = true;
         }
         for (Corrections.Similar each :
@@ -80,7 +90,7 @@ public final class Classifier {
             boolean isClose = each.similarity() >= CLOSE_SIMILARITY;
             if (!own.contains(each.correction())
                     && (isClose || each.correction().category() != Category.NONE)) {
-                evidence.add(evidence("similar:", each.correction(), each.words(), SIMILAR_WEIGHT * each.similarity()));
+                evidence(each).ifPresent(evidence::add);
                 isError |= isClose && each.correction().category() != null;
             }
         }
@@ -104,13 +114,18 @@ public final class Classifier {
                 : namesCause && level == Level.INFO;
     }
 
-    private static Evidence evidence(String kind, Correction correction, String words, double weight) {
-        return new Evidence(
-                kind + correction.patternId(),
-                correction.category(),
-                correction.severity(),
-                cut(words),
-                rounded(weight));
+    private static Optional<Evidence> evidence(Corrections.Similar similar) {
+        Correction correction = similar.correction();
+        Severity severity = similar.similarity() >= SEVERITY_SIMILARITY ? correction.severity() : null;
+        double weight = rounded(SIMILAR_WEIGHT * similar.similarity() * similar.similarity());
+        return correction.category() == null && severity == null
+                ? Optional.empty()
+                : Optional.of(new Evidence(
+                        "similar:" + correction.patternId(),
+                        correction.category(),
+                        severity,
+                        cut(similar.words()),
+                        weight));
     }
 
     private static Evidence evidence(RuleSet.Match match, Level level) {

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /** The corrections of a project, by pattern and by the words of their templates. Immutable. */
 final class Corrections {
     /** Two templates are similar if they have this share of their words in common. */
-    private static final double SIMILARITY_MIN = 0.5;
+    private static final double SIMILARITY_MIN = 0.25;
 
     private static final int SIMILAR_MAX = 3;
     private static final Set<String> FILLERS =
@@ -56,10 +56,6 @@ final class Corrections {
             }
         }
         return places;
-    }
-
-    List<Correction> all() {
-        return all;
     }
 
     /** The corrections of a pattern with these ids, in their order, and then that of its template. The first one counts. */

@@ -1,6 +1,7 @@
 package io.synap.analysis.classify;
 
 import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -13,6 +14,10 @@ public enum Severity {
     MEDIUM,
     HIGH,
     CRITICAL;
+
+    /** In their order. */
+    public static final List<String> TEXTS =
+            Stream.of(values()).map(Severity::text).toList();
 
     static final String CHOICES = "low, medium, high or critical";
 

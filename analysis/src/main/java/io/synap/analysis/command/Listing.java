@@ -99,6 +99,11 @@ public final class Listing<T> {
         return with(new Field<>(name, Field.Type.INTEGER, List.of(), reader));
     }
 
+    /** A number from 0 to 1 with up to three decimals. */
+    public Listing<T> share(String name, Function<T, Double> reader) {
+        return with(new Field<>(name, Field.Type.ATTRIBUTE, List.of(), reader.andThen(String::valueOf)));
+    }
+
     /** Milliseconds since 1970, or 0 for none. A filter can also have a time of ISO 8601. */
     public Listing<T> time(String name, Function<T, Long> reader) {
         Function<T, @Nullable Long> orNone = row -> reader.apply(row) == 0 ? null : reader.apply(row);

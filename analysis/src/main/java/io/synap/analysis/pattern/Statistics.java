@@ -169,6 +169,10 @@ final class Statistics {
         return timeline.buckets();
     }
 
+    String firstExample() {
+        return examples.isEmpty() ? "" : examples.getFirst().text();
+    }
+
     List<Example> examples() {
         return examples.stream()
                 .sorted(Comparator.comparingLong(Example::timeMs))

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -102,22 +103,57 @@ public final class StoredPatterns {
                                 .toList()));
     }
 
+    /** As {@link #summaries}, with ids and examples. */
+    public Stream<SampledPattern> sampled() {
+        Stream<SampledPattern.Part> all = stored.get()
+                .map(each -> new SampledPattern.Part(StoredPattern.readHead(each), () -> StoredPattern.read(each)));
+        return grouped(all, SampledPattern.Part::head).map(SampledPattern::of);
+    }
+
+    /**
+     * The pattern to which an id leads.
+     *
+     * @throws SynapException PATTERN_NOT_FOUND
+     */
+    public SampledPattern sampled(String id) {
+        return sampled(existingParts(id));
+    }
+
+    private static SampledPattern sampled(List<StoredPattern> parts) {
+        return SampledPattern.of(parts.stream()
+                .map(each -> new SampledPattern.Part(each.head(), () -> each))
+                .toList());
+    }
+
     private static Stream<PatternSummary> summaries(Stream<StoredPattern.Head> heads) {
-        Map<String, StoredPattern.Head> parts = new HashMap<>();
-        Stream<PatternSummary> plain = heads.mapMulti((head, out) -> {
-            if (parts.compute(head.id(), (id, before) -> head.editsOrNone().inMerge() ? head : null) == null) {
-                out.accept(PatternSummary.of(List.of(head)));
+        return grouped(heads, head -> head).map(PatternSummary::of);
+    }
+
+    /** Each pattern alone, and the parts of a merged one together. */
+    private static <T> Stream<List<T>> grouped(Stream<T> patterns, Function<T, StoredPattern.Head> headOf) {
+        Map<String, T> parts = new TreeMap<>();
+        Stream<List<T>> plain = patterns.mapMulti((each, out) -> {
+            StoredPattern.Head head = headOf.apply(each);
+            if (parts.compute(head.id(), (id, before) -> head.editsOrNone().inMerge() ? each : null) == null) {
+                out.accept(List.of(each));
             }
         });
         // The merged ones are complete only after all others.
-        Stream<PatternSummary> merged = Stream.of(parts)
+        Stream<List<T>> merged = Stream.of(parts)
                 .flatMap(all -> all.values().stream()
-                        .collect(
-                                Collectors.groupingBy(each -> each.editsOrNone().mergedInto()))
+                        .collect(Collectors.groupingBy(
+                                each -> headOf.apply(each).editsOrNone().mergedInto()))
                         .values()
-                        .stream())
-                .map(PatternSummary::of);
+                        .stream());
         return Stream.concat(plain, merged);
+    }
+
+    private List<StoredPattern> existingParts(String id) {
+        List<StoredPattern> parts = parts(id);
+        if (parts.isEmpty()) {
+            throw notFound(id);
+        }
+        return parts;
     }
 
     /**
@@ -126,12 +162,13 @@ public final class StoredPatterns {
      * @throws SynapException PATTERN_NOT_FOUND
      */
     public ObjectNode details(String id) {
-        List<StoredPattern> parts = parts(id);
-        if (parts.isEmpty()) {
-            throw notFound(id);
-        }
-        ObjectNode json = Json.MAPPER.valueToTree(
-                PatternSummary.of(parts.stream().map(StoredPattern::head).toList()));
+        return details(id, pattern -> Json.MAPPER.valueToTree(pattern.summary()));
+    }
+
+    /** @param view gives the fields that lists have too */
+    public ObjectNode details(String id, Function<SampledPattern, ObjectNode> view) {
+        List<StoredPattern> parts = existingParts(id);
+        ObjectNode json = view.apply(sampled(parts));
         Statistics sum = new Statistics();
         List<Part> shown = new ArrayList<>();
         for (StoredPattern each : parts) {

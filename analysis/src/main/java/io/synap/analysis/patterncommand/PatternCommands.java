@@ -2,6 +2,10 @@ package io.synap.analysis.patterncommand;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.classify.Category;
+import io.synap.analysis.classify.PatternClasses;
+import io.synap.analysis.classify.PatternClasses.Classified;
+import io.synap.analysis.classify.Severity;
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.Listing;
 import io.synap.analysis.command.LogCommand;
@@ -19,6 +23,7 @@ import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -37,20 +42,32 @@ public final class PatternCommands {
     private static final String ONE = "project:string id:string";
     private static final String SHOWN = "id:string template:string name:any count:integer first_seen_ms:any"
             + " last_seen_ms:any severity:string levels:object ignored:boolean merged:boolean split_variable:any"
-            + " split_from:any timeline:array examples:array variables:array parts:array former_ids:array";
+            + " split_from:any timeline:array examples:array variables:array parts:array former_ids:array "
+            + PatternClasses.FIELDS;
     private static final String EDITED = "applied:boolean " + SHOWN.replace(":", "?:");
 
-    private static final Listing<PatternSummary> FIELDS = Listing.of("id", PatternSummary::id)
-            .text("template", PatternSummary::template)
-            .text("name", PatternSummary::name)
-            .integer("count", PatternSummary::count)
-            .time("first_seen_ms", each -> Objects.requireNonNullElse(each.firstSeenMs(), 0L))
-            .time("last_seen_ms", each -> Objects.requireNonNullElse(each.lastSeenMs(), 0L))
-            .ranked("severity", PatternSummary.LEVELS, PatternSummary::severity)
-            .flag("ignored", PatternSummary::ignored)
-            .flag("merged", PatternSummary::merged)
-            .integer("split_variable", PatternSummary::splitVariable)
-            .text("split_from", PatternSummary::splitFrom)
+    private static final Listing<Classified> FIELDS = Listing.<Classified>of(
+                    "id", each -> each.summary().id())
+            .text("template", each -> each.summary().template())
+            .text("name", each -> each.summary().name())
+            .integer("count", each -> each.summary().count())
+            .time(
+                    "first_seen_ms",
+                    each -> Objects.requireNonNullElse(each.summary().firstSeenMs(), 0L))
+            .time(
+                    "last_seen_ms",
+                    each -> Objects.requireNonNullElse(each.summary().lastSeenMs(), 0L))
+            .ranked("severity", PatternSummary.LEVELS, each -> each.summary().severity())
+            .flag("ignored", each -> each.summary().ignored())
+            .flag("merged", each -> each.summary().merged())
+            .integer("split_variable", each -> each.summary().splitVariable())
+            .text("split_from", each -> each.summary().splitFrom())
+            .ranked("category", Category.TEXTS, each -> each.brief().category().text())
+            .ranked(
+                    "class_severity",
+                    Severity.TEXTS,
+                    each -> each.brief().severity().text())
+            .share("confidence", each -> each.brief().confidence())
             .searching("template", "name")
             .orderedBy("count", true);
 
@@ -94,15 +111,17 @@ public final class PatternCommands {
     public static final List<LogCommand> COMMANDS = List.of(LIST, GET, UPDATE, MERGE, SPLIT, UNDO_SPLIT, REMINE);
 
     private final LogStore store;
+    private final PatternClasses classes;
 
     public PatternCommands(LogStore store) {
         this.store = store;
+        this.classes = new PatternClasses(store);
     }
 
     public Map<LogCommand, Handler> handlers() {
         return Map.of(
                 LIST, this::list,
-                GET, request -> Reply.of(new StoredPatterns(rooms(request)).details(id(request))),
+                GET, request -> Reply.of(details(rooms(request), id(request))),
                 UPDATE, this::update,
                 MERGE, this::merge,
                 SPLIT, this::split,
@@ -118,15 +137,35 @@ public final class PatternCommands {
         return StoredPatterns.checkId(request.text("id"));
     }
 
+    private ObjectNode details(ProjectRooms rooms, String id) {
+        return new StoredPatterns(rooms).details(id, classes.of(rooms.project()).andThen(each -> each.toJson(true)));
+    }
+
+    /** No level has the name of a classified severity, so the values tell which of the two a filter on severity means. */
+    private static void renameSeverityFilters(ObjectNode arguments) {
+        for (Map.Entry<String, JsonNode> each : List.copyOf(arguments.properties())) {
+            JsonNode value = each.getValue().isArray() ? each.getValue().path(0) : each.getValue();
+            String first = value.asText().split(",", -1)[0].toLowerCase(Locale.ROOT);
+            String name = each.getKey();
+            if (name.matches("severity(__\\w+)?")
+                    && Severity.TEXTS.contains(first)
+                    && !arguments.has("class_" + name)) {
+                arguments.set("class_" + name, arguments.remove(name));
+            }
+        }
+    }
+
     private Reply list(Request request) {
+        renameSeverityFilters(request.arguments());
         ProjectRooms rooms = rooms(request);
         Checkpoint checkpoint = rooms.checkpoint();
         boolean asksForIgnored = request.arguments()
                 .propertyStream()
                 .anyMatch(each ->
                         each.getKey().startsWith("ignored") && !each.getValue().isNull());
-        Stream<PatternSummary> rows = new StoredPatterns(rooms).summaries();
-        Reply reply = FIELDS.answer(request, rows.filter(each -> asksForIgnored || !each.ignored()), each -> each);
+        Stream<Classified> rows = new StoredPatterns(rooms).sampled().map(classes.of(rooms.project()));
+        Reply reply = FIELDS.answer(
+                request, rows.filter(each -> asksForIgnored || !each.summary().ignored()), each -> each.toJson(false));
         ((Reply.Value) reply)
                 .json()
                 .withObjectProperty("metadata")
@@ -184,7 +223,7 @@ public final class PatternCommands {
         ProjectRooms rooms = rooms(request);
         boolean applied = rooms.control(Control.EDIT, edit.toJson(), WAIT);
         // Without a worker, a wrong id is refused here.
-        ObjectNode details = new StoredPatterns(rooms).details(edit.ids().getFirst());
+        ObjectNode details = details(rooms, edit.ids().getFirst());
         return applied ? Reply.of(details.put("applied", true)) : pending();
     }
 

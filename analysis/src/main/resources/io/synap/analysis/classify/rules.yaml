@@ -1,14 +1,22 @@
-# The built-in rules. A weight of 7 to 9 names a cause, 4 to 6 a likely cause, and 1 to 3 only a subject.
+# The built-in rules. A weight from 7 names a cause, 4 to 6 a likely cause, and 1 to 3 only a subject.
 rules:
   # Whether a message reports a failure, and how bad it is.
-  - id: failure
+  - id: says-error
     failure: true
-    any: [error, err, fail, failed, failing, failure, exception, fatal, panic, warning, warn, cannot, could not, unable, denied,
+    any: [error, err]
+    unless: [no error, 0 error, without error, error 0, error nil, error null, error none, error false, err 0, err nil, err null]
+  - id: says-failed
+    failure: true
+    any: [fail, failed, failing, failure]
+    unless: [failed 0, 0 failed, failed false, no failure, 0 failure, failure 0]
+  - id: says-problem
+    failure: true
+    any: [exception, fatal, panic, warning, warn, cannot, could not, unable, denied,
       refused, rejected, invalid, illegal, timed out, abort, aborted, aborting, crash, crashed, not found, no such, unexpected,
       unexpectedly, abnormal, abnormally, corrupt, corrupted, broken, unavailable, unreachable, exceeded, too many, traceback,
       not allowed, not permitted, not supported, unsupported, bad, malformed, lost, missing, did not, does not exist, forbidden,
-      not connected, too old]
-    unless: [no error, 0 error, without error, error 0, failed 0, 0 failed, 0 failure, failure 0, err 0, error nil, error null, err nil]
+      not connected, too old, problem, critical, not responding, no response, not running, no longer, is full,
+      is down, inconsistent]
   - id: recovers
     severity: low
     weight: 3
@@ -58,11 +66,13 @@ rules:
   - id: deadlock
     category: code
     weight: 7
-    any: [deadlock, goroutines are asleep, infinite loop, race condition]
+    any: [deadlock detected, deadlock found, deadlocked, DeadlockException, goroutines are asleep, infinite loop, race condition]
   - id: unhandled
     category: code
     weight: 4
-    any: [uncaught, unhandled, panic, panicked, crashed, internal error, internal server error, status 500, http ... 500,
+    any: [uncaught, unhandled, deadlock, converting ... to,
+      panic, panicked, crashed, internal error, internal server error, status 500,
+      HTTP 500, HTTP/1.0 500, HTTP/1.1 500, HTTP/2 500, HTTP/2.0 500,
       RuntimeException, RuntimeError, exited abnormally, CrashLoopBackOff, core file, core dump]
   - id: program
     category: code
@@ -100,7 +110,8 @@ rules:
     category: infrastructure
     weight: 4
     any: [hardware, parity, ECC, EDAC, DIMM, DDR, DRAM, SRAM, temperature, thermal, voltage, fan, power, firmware, BIOS, ACPI, PCI,
-      USB, SCSI, SATA, NVMe, NIC, IRQ, NMI, DMA, TLB, sensor, battery, charging, watt, chip, ethernet, infiniband, disk]
+      USB, SCSI, SATA, NVMe, NIC, IRQ, NMI, DMA, TLB, sensor, battery, charging, watt, chip, ethernet, infiniband, disk, PSU, interconnect,
+      file system, filesystem]
   - id: kernel
     category: infrastructure
     weight: 8
@@ -128,8 +139,13 @@ rules:
       connection ... broken, connection ... failed, connection ... terminated, connection error, connection failure, failed to connect,
       cannot connect, could not connect, unable to connect, socket hang up, SocketException, SocketTimeoutException, EOFException,
       unexpected EOF, end of stream, ClosedChannelException, timed out, deadline exceeded, TimeoutException, not responding,
-      no response, unreachable, bad gateway, gateway timeout, service unavailable, status 502, status 503, status 504,
-      http ... 502, http ... 503, http ... 504, packet loss, reconnecting]
+      no response, unreachable, is down, took too long, packet loss, reconnecting, open channel, open connection, open socket]
+  - id: gateway
+    category: infrastructure
+    weight: 5
+    any: [bad gateway, gateway timeout, service unavailable, status 5xx,
+      HTTP 5xx, HTTP/1.0 5xx, HTTP/1.1 5xx, HTTP/2 5xx, HTTP/2.0 5xx]
+    unless: [status 500, HTTP 500, HTTP/1.0 500, HTTP/1.1 500, HTTP/2 500, HTTP/2.0 500]
   - id: cluster
     category: infrastructure
     weight: 7
@@ -145,7 +161,7 @@ rules:
   - id: transfer
     category: infrastructure
     weight: 3
-    any: [datanode, namenode, broker, cluster, contacting, communication, communicating, not connected, address change, bad message,
+    any: [datanode, namenode, broker, cluster, election, sock, not running, while serving, contacting, communication, communicating, not connected, address change, bad message,
       error reading, error writing, error sending, error receiving, failed to read, failed to write, failed to send, failed to receive,
       read error, write error, read failed, write failed, send failed, OutputStream, InputStream]
 
@@ -158,14 +174,16 @@ rules:
       unrecognized option, invalid option, unknown directive, unknown flag, unknown setting, unknown property,
       could not resolve placeholder, environment variable ... not, missing ... environment variable, missing required property,
       NoSuchBeanDefinitionException, no qualifying bean, CreateContainerConfigError, configmap ... not found, secret ... not found,
-      address already in use, EADDRINUSE, BindException, cannot assign requested address, unit ... not found, no suitable driver]
+      address already in use, EADDRINUSE, BindException, cannot assign requested address, unit ... not found, no suitable driver,
+      failed to bind, host not found in upstream]
   - id: permission
     category: configuration
     weight: 7
     any: [permission denied, EACCES, EPERM, operation not permitted, PermissionError, AccessDeniedException, AccessControlException,
       insufficient privilege, insufficient permission, requires ... permission, does not hold, not authorized to perform, avc denied,
       apparmor denied, must be root, bad ownership, is forbidden ... user, access denied for user, pg_hba.conf, NOAUTH, WRONGPASS,
-      InvalidAccessKeyId, SignatureDoesNotMatch, unable to locate credentials, NoCredentialsError, invalid api key]
+      InvalidAccessKeyId, SignatureDoesNotMatch, unable to locate credentials, NoCredentialsError, invalid api key,
+      password authentication failed for user]
   - id: missing-file
     category: configuration
     weight: 7
@@ -188,7 +206,7 @@ rules:
     weight: 8
     any: [certificate ... expired, certificate verify failed, unknown authority, self signed certificate, PKIX path,
       unable to get local issuer, certificate is not valid, certificate is valid for, key values mismatch, cannot load certificate,
-      no subject alternative]
+      no subject alternative, wrong version number, look like a TLS handshake]
   - id: unknown-name
     category: configuration
     weight: 6
@@ -204,7 +222,7 @@ rules:
     category: configuration
     weight: 3
     any: [not found, missing, no such, cannot find, could not find, unable to find, cannot open, could not open, failed to open,
-      unable to open, permission, from file, property, version, module, plugin, disabled, certificate, policy]
+      unable to open, permission, from file, property, version, plugin, disabled, certificate, policy]
 
   # External
   - id: login
@@ -215,7 +233,8 @@ rules:
       auth fail, not authenticate, failed to authenticate, unable to authenticate,
       failed login, login failed, login failure, invalid password, wrong password, incorrect password, bad credentials,
       invalid credentials, failed publickey, authentication attempts, account ... locked, token ... expired, expired token, jwt expired,
-      invalid token, CSRF]
+      invalid token, JsonWebTokenError, CSRF]
+    unless: [password authentication failed for user]
   - id: scan
     category: external
     weight: 8
@@ -230,7 +249,13 @@ rules:
     any: [bad request, invalid request, malformed request, invalid method, invalid URI, method not allowed, unsupported media type,
       payload too large, entity too large, too large body, URI too long, invalid HTTP, client sent, client denied, forbidden by rule,
       MethodArgumentNotValidException, HttpMessageNotReadableException, MissingServletRequestParameterException, DisallowedHost,
-      http ... 4xx, status 4xx, status code 4xx, invalid ... startup packet, incomplete startup packet]
+      HTTP 4xx, HTTP/1.0 4xx, HTTP/1.1 4xx, HTTP/2 4xx, HTTP/2.0 4xx, request body, limiting requests,
+      status 4xx, status code 4xx, invalid ... startup packet, incomplete startup packet]
+  - id: unknown-page
+    category: external
+    weight: 12
+    severity: low
+    any: [no such file ... client, client ... file does not exist]
   - id: client-left
     category: external
     weight: 8
@@ -263,4 +288,4 @@ rules:
   - id: caller
     category: external
     weight: 3
-    any: [from client, to client, by client, client address, client ip, sshd, ftpd, login, password, authentication, forbidden, remote host]
+    any: [from client, to client, by client, client address, client ip, old client, sshd, ftpd, login, password, authentication, forbidden, remote host]

@@ -31,6 +31,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Compares the categories with model-labelled ones for the samples of Loghub (https://github.com/logpai/loghub). Its data is not
@@ -167,24 +169,24 @@ class ClassAccuracyTest {
                 .forEach(System.out::println);
 
         assertThat(share(where(SAMPLES, each -> each.label().agrees()), Sample::isRight))
-                .isGreaterThan(0.75);
+                .isGreaterThan(0.85);
     }
 
-    /** A user corrects some mistakes in each set. Only the patterns that are not corrected count. */
-    @Test
-    void aFewCorrectionsHelpOtherPatterns() {
+    /** A user with the opinions of pass A corrects some patterns in each set. Only the other patterns count. */
+    @ParameterizedTest
+    @ValueSource(ints = {3, 10})
+    void aFewCorrectionsHelpOtherPatterns(int corrections) {
         long seed = 1;
         Random random = new Random(seed);
+        Predicate<Sample> isAsA =
+                each -> each.found().category() == each.label().a();
         List<Sample> before = new ArrayList<>();
         List<Sample> after = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
-            for (List<Sample> set : groups(
-                            where(SAMPLES, each -> each.label().agrees()),
-                            each -> each.label().set())
-                    .values()) {
-                List<Sample> wrong = new ArrayList<>(where(set, each -> !each.isRight()));
+            for (List<Sample> set : groups(SAMPLES, each -> each.label().set()).values()) {
+                List<Sample> wrong = new ArrayList<>(where(set, isAsA.negate()));
                 Collections.shuffle(wrong, random);
-                List<Sample> corrected = wrong.stream().limit(3).toList();
+                List<Sample> corrected = wrong.stream().limit(corrections).toList();
                 Classifier learned = new Classifier(
                         List.of(),
                         corrected.stream()
@@ -203,10 +205,11 @@ class ClassAccuracyTest {
 
         System.out.printf(
                 Locale.ROOT,
-                "three corrections a set, seed %d: the other patterns from %.3f to %.3f%n",
+                "up to %d corrections a set, seed %d: the other patterns from %.3f to %.3f%n",
+                corrections,
                 seed,
-                share(before, Sample::isRight),
-                share(after, Sample::isRight));
-        assertThat(share(after, Sample::isRight)).isGreaterThan(share(before, Sample::isRight));
+                share(before, isAsA),
+                share(after, isAsA));
+        assertThat(share(after, isAsA)).isGreaterThan(share(before, isAsA));
     }
 }

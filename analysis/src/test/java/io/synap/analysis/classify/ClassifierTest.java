@@ -39,11 +39,17 @@ class ClassifierTest {
         CONFIGURATION | fatal | bind() to 0.0.0.0:80 failed (98: Address already in use)
         EXTERNAL | info | Failed password for root from 192.0.2.1 port 22 ssh2
         EXTERNAL | warn | 192.0.2.1 - - "GET /a HTTP/1.1" 404 153
+        NONE | info | 192.0.2.1 - - "GET /error.html HTTP/1.1" 200 404
+        INFRASTRUCTURE | error | 192.0.2.1 - - "GET /a HTTP/2.0" 502 404
+        EXTERNAL | error | open() "/srv/.env" failed (2: No such file or directory), client: 192.0.2.4
         EXTERNAL | error | Stripe request timed out after 30 s
         NONE | info | order 17 paid
         NONE | info | import finished with error count 3
         NONE | debug | connection refused
         NONE | unknown | import finished, 0 errors
+        NONE | unknown | job finished, failed: false, error: none
+        NONE | unknown | queue drained (picked=50, failed=0)
+        CODE | unknown | job finished, failed: true, error: none
         CODE | unknown | the import didn't finish
         """)
     void messagesOfCommonProgramsHaveTheirCategory(Category category, String level, String message) {
@@ -110,13 +116,13 @@ class ClassifierTest {
 
     @Test
     void aRuleWithTheIdOfABuiltInOneReplacesIt() {
-        assertThat(classify(with("rules: [{id: deadlock, enabled: false}]"), "error", "deadlock")
+        assertThat(classify(with("rules: [{id: deadlock, enabled: false}]"), "error", "race condition")
                         .confidence())
                 .isZero();
         assertThat(classify(
-                                with("rules: [{id: deadlock, category: external, weight: 1, any: deadlock}]"),
+                                with("rules: [{id: deadlock, category: external, weight: 1, any: race}]"),
                                 "error",
-                                "deadlock")
+                                "race condition")
                         .category())
                 .isEqualTo(Category.EXTERNAL);
     }

@@ -42,6 +42,7 @@ public final class LogCommands {
         Sending.addTo(logs);
         Reading.addTo(logs);
         AnalysisCommands.addTo(logs);
+        logs.add(ClassCommands.group());
         logs.add(PatternCommands.group()).add(SourceCommands.group()).add(files());
         Columns counts = new Columns()
                 .column("source")

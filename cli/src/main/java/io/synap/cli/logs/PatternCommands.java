@@ -97,6 +97,7 @@ final class PatternCommands {
                 run,
                 pattern,
                 List.of(
+                        ClassCommands.EVIDENCE,
                         Map.entry(
                                 "variables",
                                 new Columns()

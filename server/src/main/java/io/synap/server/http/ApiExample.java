@@ -39,7 +39,7 @@ record ApiExample(
                     "keys",
                     "queues",
                     "rooms",
-                    "logs",
+                    "logs", "log-classes",
                     "logs-analyses",
                     "loki",
                     "server",

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  */
 final class ApiFields {
     private static final List<String> FILES =
-            List.of("fields", "fields-messages", "fields-logs", "fields-logs-analyses", "fields-loki", "fields-server");
+            List.of("fields", "fields-messages", "fields-logs", "fields-log-classes", "fields-logs-analyses", "fields-loki", "fields-server");
     private static final String EVERYWHERE = "*";
     private static final String ANY = "any";
 

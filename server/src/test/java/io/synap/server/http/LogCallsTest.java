@@ -38,6 +38,12 @@ class LogCallsTest {
         logs.list_patterns {'project':'$P'}
         logs.find_patterns {'project':'$P','question':'sales'}
         logs.get_pattern {'project':'$P','id':'$A'}
+        logs.set_rules {'project':'$P','rules':[{'id':'sale','category':'external','any':'sold'}]}
+        logs.get_rules {'project':'$P'}
+        logs.classify {'project':'$P','message':'sold 3 items','level':'error'}
+        logs.correct_pattern {'project':'$P','id':'$A','category':'code','severity':'low'}
+        logs.list_corrections {'project':'$P'}
+        logs.undo_correction {'project':'$P','id':'$A'}
         logs.update_pattern {'project':'$P','id':'$A','name':'sales'}
         logs.split_pattern {'project':'$P','id':'$A','variable':1}
         logs.undo_split {'project':'$P','id':'$A'}

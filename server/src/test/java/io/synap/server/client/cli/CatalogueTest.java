@@ -113,7 +113,9 @@ class CatalogueTest {
         limit.take                   limit take
         logs.analysis_metrics        logs analyses metrics
         logs.bottlenecks             logs bottlenecks
+        logs.classify                logs classes test
         logs.compare_analyses        logs analyses compare
+        logs.correct_pattern         logs classes correct
         logs.create_project          logs projects create
         logs.create_source           logs sources create
         logs.delete_analysis         logs analyses delete
@@ -125,10 +127,12 @@ class CatalogueTest {
         logs.get_file                logs files show
         logs.get_pattern             logs patterns show
         logs.get_project             logs projects show
+        logs.get_rules               logs classes rules
         logs.get_source              logs sources show
         logs.ingest                  logs send
         logs.list_all_records        logs read
         logs.list_analyses           logs analyses list
+        logs.list_corrections        logs classes corrections
         logs.list_files              logs files list
         logs.list_patterns           logs patterns list
         logs.list_projects           logs projects list
@@ -137,6 +141,7 @@ class CatalogueTest {
         logs.merge_patterns          logs patterns merge
         logs.remine                  logs patterns remine
         logs.restore_project         logs projects restore
+        logs.set_rules               logs classes set-rules
         logs.split_pattern           logs patterns split
         logs.start_analysis          logs analyses start
         logs.start_source            logs sources start
@@ -144,6 +149,7 @@ class CatalogueTest {
         logs.stop_source             logs sources stop
         logs.subscribe               logs tail
         logs.subscribe_analyses      logs analyses watch
+        logs.undo_correction         logs classes undo
         logs.undo_split              logs patterns split
         logs.unsubscribe             logs tail
         logs.update_pattern          logs patterns name

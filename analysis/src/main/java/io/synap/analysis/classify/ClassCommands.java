@@ -1,0 +1,276 @@
+package io.synap.analysis.classify;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.command.Handler;
+import io.synap.analysis.command.Listing;
+import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.Reply;
+import io.synap.analysis.command.Request;
+import io.synap.analysis.command.Right;
+import io.synap.analysis.parse.Entry;
+import io.synap.analysis.parse.Received;
+import io.synap.analysis.parse.StreamParser;
+import io.synap.analysis.pattern.Miner;
+import io.synap.analysis.pattern.PatternSummary;
+import io.synap.analysis.pattern.SampledPattern;
+import io.synap.analysis.pattern.StoredPatterns;
+import io.synap.analysis.store.Json;
+import io.synap.analysis.store.LogStore;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.time.ZoneOffset;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The commands on the rules and the corrections of a project. Thread-safe. */
+public final class ClassCommands {
+    private static final int CORRECTIONS_MAX = 500;
+    /** Of a message that is tested; only the start of an entry decides. */
+    private static final int LINES_MAX = 100;
+
+    private static final int MESSAGE_CHARS_MAX = 64 * 1024;
+
+    private static final String CLASSES = LogCommand.PROJECT + "/classes";
+    private static final String CORRECTION = LogCommand.PROJECT + "/patterns/{id}/correction";
+    private static final String RULES = "rules:array text:string";
+    private static final String CLASS = "category:string severity:string confidence:any evidence:array";
+
+    private static final Listing<Correction> CORRECTIONS = Listing.of("pattern_id", Correction::patternId)
+            .text("template", Correction::template)
+            .text(
+                    "category",
+                    each -> each.category() == null ? null : each.category().text())
+            .text(
+                    "severity",
+                    each -> each.severity() == null ? null : each.severity().text())
+            .time("corrected_ms", Correction::correctedMs)
+            .searching("template")
+            .orderedBy("corrected_ms", true);
+
+    private static final LogCommand GET_RULES = LogCommand.of(
+                    "logs.get_rules", Right.READ, "Shows the rules that classify the patterns of a project.")
+            .at("GET", CLASSES + "/rules")
+            .takes("project:string built_in?:boolean")
+            .answers(RULES);
+    private static final LogCommand SET_RULES = LogCommand.of(
+                    "logs.set_rules", Right.CONFIGURE, "Replaces the rules of a project.")
+            .at("PUT", CLASSES + "/rules")
+            .takes("project:string rules?:array text?:string")
+            .answers(RULES);
+    private static final LogCommand GET_FILE = LogCommand.of(
+                    "logs.get_rules_file", Right.READ, "Shows the rules of a project as YAML.")
+            .at("GET", CLASSES + "/rules.yaml")
+            .takes("project:string built_in?:boolean")
+            .reading(LogCommand.Body.BYTES);
+    private static final LogCommand SET_FILE = LogCommand.of(
+                    "logs.set_rules_file",
+                    Right.CONFIGURE,
+                    "Replaces the rules of a project by a file with YAML or JSON.")
+            .at("PUT", CLASSES + "/rules.yaml")
+            .takes("project:string")
+            .answers(RULES)
+            .reading(LogCommand.Body.BYTES);
+    private static final LogCommand TRY = LogCommand.of(
+                    "logs.classify", Right.READ, "Classifies a message, and stores nothing.")
+            .at("POST", CLASSES + "/test")
+            .takes("project:string message:string level?:string rules?:array text?:string")
+            .answers("template:string level:string " + CLASS);
+    private static final LogCommand CORRECT = LogCommand.of(
+                    "logs.correct_pattern",
+                    Right.CONFIGURE,
+                    "Sets the category or the severity of a pattern. Similar patterns learn from it.")
+            .at("PUT", CORRECTION)
+            .takes("project:string id:string category?:string severity?:string")
+            .answers(CLASS);
+    private static final LogCommand UNDO = LogCommand.of(
+                    "logs.undo_correction", Right.CONFIGURE, "Removes the correction of a pattern.")
+            .at("DELETE", CORRECTION)
+            .takes("project:string id:string")
+            .answers("deleted:boolean");
+    private static final LogCommand LIST = CORRECTIONS.declare(
+            LogCommand.of("logs.list_corrections", Right.READ, "Lists the corrections of a project, the latest first.")
+                    .at("GET", CLASSES + "/corrections")
+                    .takes("project:string"));
+
+    public static final List<LogCommand> COMMANDS =
+            List.of(GET_RULES, SET_RULES, GET_FILE, SET_FILE, TRY, CORRECT, UNDO, LIST);
+
+    private final LogStore store;
+
+    public ClassCommands(LogStore store) {
+        this.store = store;
+    }
+
+    public Map<LogCommand, Handler> handlers() {
+        return Map.of(
+                GET_RULES, request -> shown(storedRules(request)),
+                SET_RULES,
+                        request -> setRules(
+                                request,
+                                sentRules(request).orElseThrow(() -> Request.invalid("rules or text is missing"))),
+                GET_FILE,
+                        request -> new Reply.Bytes(
+                                200,
+                                Map.of("Content-Type", "application/yaml"),
+                                StandardCharsets.UTF_8.encode(storedRules(request))),
+                SET_FILE, request -> setRules(request, file(request)),
+                TRY, this::classify,
+                CORRECT, this::correct,
+                UNDO, this::undo,
+                LIST,
+                        request ->
+                                CORRECTIONS.answer(request, room(request).read().corrections().stream(), each -> each));
+    }
+
+    private ClassRoom room(Request request) {
+        return new ClassRoom(store, request.project());
+    }
+
+    private String storedRules(Request request) {
+        String own = room(request).read().rules();
+        return request.flag("built_in") ? RuleSet.BUILT_IN_TEXT : own.isEmpty() ? "rules: []\n" : own;
+    }
+
+    private static Reply shown(String text) {
+        return Reply.of(Json.MAPPER
+                .createObjectNode()
+                .<ObjectNode>set("rules", Json.MAPPER.valueToTree(RuleFile.read(text)))
+                .put("text", text));
+    }
+
+    /** Of an array, rule 1 is in line 1, and so on. */
+    private static Optional<String> sentRules(Request request) {
+        if (!request.has("rules")) {
+            return request.has("text") ? Optional.of(request.text("text")) : Optional.empty();
+        }
+        JsonNode rules = request.arguments().path("rules");
+        if (request.has("text") || !rules.isArray()) {
+            throw Request.invalid("send either rules, as an array, or text");
+        }
+        return Optional.of(
+                rules.valueStream().map(JsonNode::toString).collect(Collectors.joining(",\n", "{\"rules\":[", "]}\n")));
+    }
+
+    private static String file(Request request) throws IOException {
+        byte[] bytes = request.body().readNBytes(RuleFile.BYTES_MAX + 1);
+        if (bytes.length > RuleFile.BYTES_MAX) {
+            throw RuleFile.tooLarge();
+        }
+        if (bytes.length == 0) {
+            throw Request.invalid("the body is empty; send 'rules: []' to remove all rules");
+        }
+        try {
+            return StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(bytes))
+                    .toString();
+        } catch (CharacterCodingException other) {
+            throw Request.invalid("the rules must be text in UTF-8, and not compressed");
+        }
+    }
+
+    private Reply setRules(Request request, String text) {
+        Reply checked = shown(text);
+        // The project must not be removed between its check and the creation of the room.
+        return store.catalogue().exclusively(() -> {
+            room(request).putRules(text);
+            return checked;
+        });
+    }
+
+    private Reply classify(Request request) {
+        String message = request.text("message");
+        List<Received> lines =
+                message.lines().limit(LINES_MAX).map(Received::of).toList();
+        if (message.isBlank() || message.length() > MESSAGE_CHARS_MAX) {
+            throw Request.invalid("message must have 1 to " + MESSAGE_CHARS_MAX + " characters");
+        }
+        Entry entry = new StreamParser("")
+                .parse(lines, ZoneOffset.UTC, store.clock().millis()).stream()
+                        .findFirst()
+                        .orElseGet(() -> Entry.unparsed(message));
+        String level = request.text("level", entry.level().text());
+        if (!PatternSummary.LEVELS.contains(level)) {
+            throw Request.invalid("level must be one of " + String.join(", ", PatternSummary.LEVELS));
+        }
+        ClassRoom.Content stored = room(request).read();
+        Classifier classifier =
+                Classifier.of(new ClassRoom.Content(sentRules(request).orElse(stored.rules()), stored.corrections()));
+        String template =
+                new Miner(Long.MAX_VALUE, _ -> {}).add(entry.message(), 0).template();
+        ObjectNode json = Json.MAPPER.valueToTree(classifier.classify(template, level, entry.body()));
+        return Reply.of(json.put("template", template).put("level", level));
+    }
+
+    private Reply correct(Request request) {
+        Category category = choice(request, "category", Category.CHOICES, Category::of);
+        Severity severity = choice(request, "severity", Severity.CHOICES, Severity::ofError);
+        if (category == null && severity == null) {
+            throw Request.invalid("category or severity is missing");
+        }
+        if (category == Category.NONE && severity != null) {
+            throw Request.invalid("the category none has no severity");
+        }
+        SampledPattern pattern = pattern(request);
+        String id = pattern.summary().id();
+        Correction correction = new Correction(
+                id,
+                pattern.summary().template(),
+                category,
+                severity,
+                store.clock().millis());
+        return store.catalogue().exclusively(() -> {
+            ClassRoom room = room(request);
+            List<Correction> all = room.read().corrections();
+            if (all.size() >= CORRECTIONS_MAX
+                    && all.stream().noneMatch(each -> each.patternId().equals(id))) {
+                throw new SynapException(
+                        ErrorCode.LIMIT_REACHED,
+                        "a project has at most " + CORRECTIONS_MAX + " corrections; replace some by a rule");
+            }
+            room.put(correction);
+            return Reply.of(Classifier.of(room.read()).classify(pattern));
+        });
+    }
+
+    private static <T> @Nullable T choice(
+            Request request, String name, String choices, Function<String, Optional<T>> parser) {
+        return request.has(name)
+                ? parser.apply(request.text(name)).orElseThrow(() -> Request.invalid(name + " must be " + choices))
+                : null;
+    }
+
+    private SampledPattern pattern(Request request) {
+        return new StoredPatterns(store.rooms(request.project())).sampled(StoredPatterns.checkId(request.text("id")));
+    }
+
+    private Reply undo(Request request) {
+        List<Correction> all = room(request).read().corrections();
+        Set<String> ids = new HashSet<>(Set.of(StoredPatterns.checkId(request.text("id"))));
+        try {
+            SampledPattern pattern = pattern(request);
+            new Corrections(all)
+                    .of(pattern.ids(), pattern.summary().template())
+                    .forEach(each -> ids.add(each.patternId()));
+        } catch (SynapException failed) {
+            // The correction of an evicted pattern stays until it is removed here.
+            if (failed.code() != ErrorCode.PATTERN_NOT_FOUND
+                    || all.stream().noneMatch(each -> ids.contains(each.patternId()))) {
+                throw failed;
+            }
+        }
+        return Reply.of(Map.of(
+                "deleted", store.catalogue().exclusively(() -> room(request).remove(ids) > 0)));
+    }
+}
