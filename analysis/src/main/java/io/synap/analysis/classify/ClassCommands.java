@@ -230,7 +230,7 @@ public final class ClassCommands {
                 category,
                 severity,
                 store.clock().millis());
-        return store.catalogue().exclusively(() -> {
+        ClassRoom.Content changed = store.catalogue().exclusively(() -> {
             ClassRoom room = room(request);
             List<Correction> all = room.read().corrections();
             if (all.size() >= CORRECTIONS_MAX
@@ -240,8 +240,9 @@ public final class ClassCommands {
                         "a project has at most " + CORRECTIONS_MAX + " corrections; replace some by a rule");
             }
             room.put(correction);
-            return Reply.of(Classifier.of(room.read()).classify(pattern));
+            return room.read();
         });
+        return Reply.of(Classifier.of(changed).classify(pattern));
     }
 
     private static <T> @Nullable T choice(
