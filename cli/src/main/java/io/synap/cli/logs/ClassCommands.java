@@ -80,6 +80,11 @@ final class ClassCommands {
                         PROJECT,
                         Parameter.content("RULES", "text", "YAML or JSON; @FILE, or - for standard input."))
                 .calls("logs.set_rules", Printer.done("OK"));
+        addCorrections(classes);
+        return classes;
+    }
+
+    private static void addCorrections(CommandGroup classes) {
         classes.command("correct", "Set the category or the severity of a pattern.", PROJECT, ID)
                 .with(CATEGORY, severity("severity", "low, medium, high or critical."))
                 .calls("logs.correct_pattern", ClassCommands::print);
@@ -96,7 +101,6 @@ final class ClassCommands {
                                 .column("severity")
                                 .instant("corrected", "corrected_ms")
                                 .column("template"));
-        return classes;
     }
 
     private static Parameter<String> severity(String field, String description) {

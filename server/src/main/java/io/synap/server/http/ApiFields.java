@@ -20,8 +20,14 @@ import java.util.stream.Stream;
  * types from a glossary, whose format is described in {@code openapi/fields.txt}. Not changed after its construction.
  */
 final class ApiFields {
-    private static final List<String> FILES =
-            List.of("fields", "fields-messages", "fields-logs", "fields-log-classes", "fields-logs-analyses", "fields-loki", "fields-server");
+    private static final List<String> FILES = List.of(
+            "fields",
+            "fields-messages",
+            "fields-logs",
+            "fields-log-classes",
+            "fields-logs-analyses",
+            "fields-loki",
+            "fields-server");
     private static final String EVERYWHERE = "*";
     private static final String ANY = "any";
 
