@@ -41,7 +41,6 @@ record ApiExample(
                     "rooms",
                     "logs",
                     "log-classes",
-                    "log-classes",
                     "logs-analyses",
                     "loki",
                     "server",
