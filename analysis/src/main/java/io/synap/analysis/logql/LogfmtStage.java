@@ -14,6 +14,12 @@ record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> wan
     private static final String ESCAPES = "\"\\/'bfnrt";
     private static final String MEANINGS = "\"\\/'\b\f\n\r\t";
 
+    /** The key that an expression names. Loki needs quotes around a key such as "a.b"; here they are optional. */
+    static String key(String expression) {
+        String key = expression.strip();
+        return key.startsWith("\"") && Quoted.end(key, 0) == key.length() ? Quoted.read(key) : key;
+    }
+
     void extract(Entry entry) {
         wanted.keySet().forEach(name -> entry.set(entry.freeName(name), ""));
         String text = entry.text();

@@ -168,7 +168,8 @@ final class PipelineParser {
         while (tokens.is("--strict", "--keep-empty")) {
             flags.add(tokens.take().text());
         }
-        return new LogfmtStage(flags.contains("--strict"), flags.contains("--keep-empty"), extractions(String::strip));
+        return new LogfmtStage(
+                flags.contains("--strict"), flags.contains("--keep-empty"), extractions(LogfmtStage::key));
     }
 
     /** Reads {@code label="expression", label}, if a label follows. */
@@ -186,13 +187,14 @@ final class PipelineParser {
     }
 
     private Consumer<Entry> regexp(String regex) {
-        Pattern pattern = tokens.regexes().compile(regex);
+        Regexes regexes = tokens.regexes();
+        Pattern pattern = regexes.compile(regex);
         Map<String, Integer> groups = pattern.namedGroups();
         if (groups.isEmpty()) {
             throw new IllegalArgumentException("at least one named capture must be supplied, such as (?P<name>\\w+)");
         }
         return entry -> {
-            Matcher matcher = pattern.matcher(entry.text());
+            Matcher matcher = regexes.matcher(pattern, entry.text());
             if (matcher.find()) {
                 groups.forEach((name, group) ->
                         entry.extract(Labels.name(name), Objects.requireNonNullElse(matcher.group(group), "")));

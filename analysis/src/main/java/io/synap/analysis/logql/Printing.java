@@ -170,7 +170,7 @@ final class Printing {
     }
 
     private static String number(double value) {
-        if (!Double.isFinite(value) || value == 0 || (Math.abs(value) >= 1e-4 && Math.abs(value) < 1e21)) {
+        if (!Double.isFinite(value) || value == 0 || (Math.abs(value) >= 1e-4 && Math.abs(value) < 1e6)) {
             return MetricResult.text(value);
         }
         return String.format(

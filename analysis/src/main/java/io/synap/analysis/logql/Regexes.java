@@ -3,9 +3,8 @@ package io.synap.analysis.logql;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import java.util.ArrayDeque;
+import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -14,18 +13,20 @@ import java.util.function.Predicate;
 
 /**
  * Compiles the regular expressions of one request, and limits their size together. RE2/J matches in linear time, but it writes
- * out repetitions such as <code>(a{1000}){1000}</code> without a limit. Every method throws IllegalArgumentException for an
+ * out repetitions such as <code>(a{1000}){1000}</code> without a limit. Compiling throws IllegalArgumentException for an
  * expression that is invalid or too large. Confined to one thread; what it makes is thread-safe.
  */
 public final class Regexes {
-    /** A character counts one. An operator counts more, because RE2/J follows a chain of them by recursion. */
-    static final int SIZE_MAX = 10_000;
+    /** The size of all expressions times the characters that one of them reads in a text: a few seconds at worst. */
+    private static final long WORK_MAX = 200_000_000;
 
-    private static final int OPERATOR_SIZE = 4;
-    private static final int DEPTH_MAX = 64;
+    /** Reading a character takes time even for the smallest expression. */
+    private static final int READ_SIZE = 50;
+
+    private static final int GROUPS_MAX = 100;
+
     private static final int WORDS_MAX = 16;
     private static final String SPECIAL = "\\.+*?()|[]{}^$";
-    private static final Pattern REPETITION = Pattern.compile("\\{(\\d{1,9})(,(\\d{0,9}))?\\}");
     private static final Pattern REFERENCE = Pattern.compile("\\$(\\$|\\w+|\\{\\w+\\})");
 
     private long size;
@@ -35,14 +36,34 @@ public final class Regexes {
     }
 
     Pattern compile(String regex, int flags) {
-        size += size(regex);
-        if (size > SIZE_MAX) {
+        size += RegexCheck.size(regex);
+        if (size > RegexCheck.SIZE_MAX) {
             throw new IllegalArgumentException("the regular expression is too large; use fewer or smaller repetitions");
         }
         try {
-            return Pattern.compile(regex, flags);
+            RegexCheck.checkCases(regex);
+            Pattern pattern = Pattern.compile(regex, flags);
+            if (pattern.groupCount() > GROUPS_MAX) {
+                throw new IllegalArgumentException("a regular expression can have " + GROUPS_MAX
+                        + " groups that capture; write (?:…) for the others");
+            }
+            return pattern;
         } catch (PatternSyntaxException invalid) {
             throw new IllegalArgumentException(invalid.getMessage(), invalid);
+        }
+    }
+
+    /** @throws SynapException INVALID_ARGUMENT if a match could take too long */
+    Matcher matcher(Pattern pattern, String text) {
+        checkWork(text.length());
+        return pattern.matcher(text);
+    }
+
+    private void checkWork(long characters) {
+        if (Math.max(size, READ_SIZE) * characters > WORK_MAX) {
+            throw LogQl.refusal(
+                    "the regular expressions of the query take too long for a line; use simpler ones, or filter the"
+                            + " lines first");
         }
     }
 
@@ -52,7 +73,11 @@ public final class Regexes {
             return regex.equals(".*") ? _ -> true : text -> !text.isEmpty();
         }
         List<String> words = words(regex);
-        return words.isEmpty() ? compile(regex, Pattern.DOTALL)::matches : Set.copyOf(words)::contains;
+        if (!words.isEmpty()) {
+            return Set.copyOf(words)::contains;
+        }
+        Pattern pattern = compile(regex, Pattern.DOTALL);
+        return text -> matcher(pattern, text).matches();
     }
 
     /** Tests whether a part of a text matches. */
@@ -62,7 +87,7 @@ public final class Regexes {
             return text -> words.stream().anyMatch(text::contains);
         }
         Pattern pattern = compile(regex);
-        Predicate<String> general = text -> pattern.matcher(text).find();
+        Predicate<String> general = text -> matcher(pattern, text).find();
         // Grafana asks in this way for a text in any case.
         List<String> folded = regex.startsWith("(?i)") && isAscii(regex) ? words(regex.substring(4)) : List.of();
         if (folded.size() == 1) {
@@ -95,8 +120,8 @@ public final class Regexes {
     }
 
     /** Returns the number of matches. As in Go, an empty match directly after another one does not count. */
-    static long forEachMatch(Pattern pattern, String text, Consumer<Matcher> action) {
-        Matcher matcher = pattern.matcher(text);
+    long forEachMatch(Pattern pattern, String text, Consumer<Matcher> action) {
+        Matcher matcher = pattern.matcher(new Metered(text));
         long count = 0;
         int end = -1;
         while (matcher.find()) {
@@ -137,70 +162,34 @@ public final class Regexes {
         return true;
     }
 
-    /** An upper estimate of the compiled size. It stops counting above the limit. */
-    private static long size(String regex) {
-        Deque<Long> groupStarts = new ArrayDeque<>();
-        long size = 0;
-        long operand = 0;
-        int next = 0;
-        while (next < regex.length() && size <= SIZE_MAX) {
-            char each = regex.charAt(next);
-            int end = itemEnd(regex, next);
-            long added = "()|*+?^$".indexOf(each) >= 0 || regex.startsWith("\\b", next) || regex.startsWith("\\B", next)
-                    ? OPERATOR_SIZE
-                    : 1;
-            var repetition =
-                    REPETITION.matcher(each == '{' ? regex.substring(next, Math.min(regex.length(), next + 22)) : "");
-            if (repetition.lookingAt()) {
-                long least = Long.parseLong(repetition.group(1));
-                String upper = repetition.group(3);
-                long most =
-                        upper == null ? least : upper.isEmpty() ? least + 1 : Math.max(least, Long.parseLong(upper));
-                added = operand * Math.max(0, most - 1) + (most - least) * OPERATOR_SIZE;
-                operand += added;
-                end = next + repetition.end();
-            } else if (each == '(' && end == next + 1) {
-                groupStarts.push(size);
-            } else if (each == ')' && !groupStarts.isEmpty()) {
-                operand = size + added - groupStarts.pop();
-            } else if ("(*+?".indexOf(each) >= 0 || regex.startsWith("\\Q", next)) {
-                // A repetition after flags or an empty quotation applies to what is before them.
-                added = Math.max(added, end - next);
-                operand += added;
-            } else {
-                operand = added;
-            }
-            size += groupStarts.size() > DEPTH_MAX ? SIZE_MAX : added;
-            next = end;
-        }
-        return size;
-    }
+    /** Counts the characters that are read. Each search is linear, but those for all matches of a text can be quadratic together. */
+    private final class Metered implements CharSequence {
+        private final String text;
+        private long reads;
 
-    /** The end of the character, escape, class or setting of flags that starts here. */
-    private static int itemEnd(String regex, int start) {
-        if (regex.startsWith("\\Q", start)) {
-            int end = regex.indexOf("\\E", start);
-            return end < 0 ? regex.length() : end + 2;
+        Metered(String text) {
+            this.text = text;
         }
-        if (regex.startsWith("\\x{", start)) {
-            return Math.max(start + 2, regex.indexOf('}', start) + 1);
+
+        @Override
+        public char charAt(int index) {
+            checkWork(++reads);
+            return text.charAt(index);
         }
-        if (regex.startsWith("(?", start)) {
-            int end = start + 2;
-            while (end < regex.length() && "imsU-".indexOf(regex.charAt(end)) >= 0) {
-                end++;
-            }
-            return regex.startsWith(")", end) ? end + 1 : start + 1;
+
+        @Override
+        public int length() {
+            return text.length();
         }
-        if (regex.charAt(start) != '[') {
-            return start + (regex.charAt(start) == '\\' ? 2 : 1);
+
+        @Override
+        public CharSequence subSequence(int start, int end) {
+            return text.subSequence(start, end);
         }
-        int first = start + (regex.startsWith("[^", start) ? 2 : 1);
-        int next = first;
-        while (next < regex.length() && (next == first || regex.charAt(next) != ']')) {
-            int nameEnd = regex.startsWith("[:", next) ? regex.indexOf(":]", next) : -1;
-            next = nameEnd >= 0 ? nameEnd + 2 : next + (regex.charAt(next) == '\\' ? 2 : 1);
+
+        @Override
+        public String toString() {
+            return text;
         }
-        return next + 1;
     }
 }

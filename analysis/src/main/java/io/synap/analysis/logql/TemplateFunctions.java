@@ -155,13 +155,13 @@ final class TemplateFunctions {
         }
         Pattern pattern = regexes.compile(regex);
         if (name.equals("count")) {
-            return new Definition(2, 2, in -> Regexes.forEachMatch(pattern, in.text(1), _ -> {}));
+            return new Definition(2, 2, in -> regexes.forEachMatch(pattern, in.text(1), _ -> {}));
         }
         return new Definition(3, 3, in -> {
             String text = in.text(1);
             StringBuilder result = new StringBuilder();
             int[] next = {0};
-            Regexes.forEachMatch(pattern, text, (Matcher match) -> {
+            regexes.forEachMatch(pattern, text, (Matcher match) -> {
                 result.append(text, next[0], match.start())
                         .append(name.endsWith("Literal") ? in.text(2) : Regexes.expand(in.text(2), match));
                 Template.checkLength(result.length());

@@ -1,0 +1,81 @@
+package io.synap.analysis.logql;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Lines in a list. It takes every liberty that {@link Lines} allows: it follows hints, and shuffles where it can. */
+final class ListedLines implements Lines {
+    private final List<Line> lines;
+
+    /** The time limit ends a reading after this many lines. */
+    int linesInTime = Integer.MAX_VALUE;
+
+    boolean canCount = true;
+    int linesRead;
+
+    ListedLines(List<Line> lines) {
+        this.lines = lines;
+    }
+
+    /** The result of an instant query as text, such as <code>{a="b"} 2; {a="c"} 1</code>. */
+    String instant(String query, long nanos) {
+        return LogQl.parse(query).metrics(this, Steps.at(nanos)).series().stream()
+                .map(series -> Labels.text(series.labels()) + " " + MetricResult.text(series.value(0)))
+                .collect(Collectors.joining("; "));
+    }
+
+    @Override
+    public boolean read(Scan scan, Order order, Predicate<Line> reader) {
+        List<Line> chosen = select(scan);
+        if (order != Order.ANY) {
+            chosen.sort(Comparator.comparingLong(line -> order == Order.OLDEST_FIRST ? line.nanos() : -line.nanos()));
+        }
+        for (Line line : chosen) {
+            if (linesRead++ >= linesInTime) {
+                return false;
+            }
+            if (!reader.test(line)) {
+                break;
+            }
+        }
+        return true;
+    }
+
+    @Override
+    public Counted count(Scan scan, long stepNanos, Set<String> labels, boolean needsBytes, Counter counter) {
+        if (!canCount) {
+            return Counted.DECLINED;
+        }
+        for (Line line : select(scan)) {
+            Map<String, String> metadata = new HashMap<>(line.metadata());
+            metadata.keySet().retainAll(labels);
+            long stepStart = line.nanos() - (line.nanos() - scan.fromNanos()) % stepNanos;
+            counter.add(
+                    stepStart,
+                    line.stream(),
+                    metadata,
+                    1,
+                    needsBytes ? line.text().getBytes(StandardCharsets.UTF_8).length : 0);
+        }
+        return Counted.ALL;
+    }
+
+    private List<Line> select(Scan scan) {
+        List<Line> chosen = new ArrayList<>(lines);
+        chosen.removeIf(line -> line.nanos() < scan.fromNanos()
+                || line.nanos() >= scan.toNanos()
+                || !scan.streams().test(line.stream())
+                || !scan.substrings().stream().allMatch(line.text()::contains));
+        Collections.shuffle(chosen, new Random(1));
+        return chosen;
+    }
+}
