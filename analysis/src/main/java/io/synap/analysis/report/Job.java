@@ -89,7 +89,10 @@ final class Job {
             Notice notice = Notice.end(id, ended);
             publish(notice);
             if (markOffset >= 0) {
-                ProjectRooms.unless(ErrorCode.EVENT_NOT_FOUND, () -> rooms.remove(Runner.QUEUE, markOffset));
+                ProjectRooms.unless(
+                        ErrorCode.ROOM_NOT_FOUND,
+                        () -> ProjectRooms.unless(
+                                ErrorCode.EVENT_NOT_FOUND, () -> rooms.remove(Runner.QUEUE, markOffset)));
             }
             running.countDown();
             if (caller != null) {
@@ -98,7 +101,10 @@ final class Job {
         }
     }
 
+    /** An administrator can have deleted the room. */
     private void publish(Notice notice) {
-        rooms.publish(Notice.ROOM, NewEvent.of(Json.write(notice)).key(id.text()));
+        ProjectRooms.unless(
+                ErrorCode.ROOM_NOT_FOUND,
+                () -> rooms.publish(Notice.ROOM, NewEvent.of(Json.write(notice)).key(id.text())));
     }
 }

@@ -34,9 +34,8 @@ final class Runner implements AutoCloseable {
     /** Has an event for each analysis that has not ended; its key is the id. */
     static final String QUEUE = ProjectRooms.PREFIX + "analysis-queue";
 
-    static final int PROJECT_JOBS_MAX = 100;
-
     private static final Logger LOG = LoggerFactory.getLogger(Runner.class);
+    private static final int PROJECT_JOBS_MAX = 100;
     private static final int JOBS_MAX = 1000;
     private static final int THREADS = 2;
     private static final int ATTEMPTS_MAX = 3;
@@ -92,10 +91,10 @@ final class Runner implements AutoCloseable {
      */
     Job accept(Analysis analysis, Request.Caller caller) {
         Job job = new Job(AnalysisId.parse(analysis.id()), caller, rooms, -1);
+        rooms.getOrCreate(QUEUE, RoomSettings.unchanged().compactByKey(true));
+        rooms.getOrCreate(Notice.ROOM, Notice.KEPT);
         reserve(job);
         try {
-            rooms.getOrCreate(QUEUE, RoomSettings.unchanged().compactByKey(true));
-            rooms.getOrCreate(Notice.ROOM, Notice.KEPT);
             job.mark();
             job.announce(Analysis.QUEUED, 0);
             new Ledger(store, job.id().project()).put(analysis);
