@@ -1,9 +1,22 @@
+import java.io.BufferedOutputStream;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.constantpool.PoolEntry;
+import java.lang.classfile.constantpool.Utf8Entry;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.jar.JarFile;
+import java.util.jar.Manifest;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -13,69 +26,155 @@ import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Copies jars without compression: {@code java StoreJars.java FROM TO}. A package of such jars is smaller, because it
- * compresses what the classes of a jar have in common. Native libraries for other systems than this one are left out: the
- * package's Java runtime does not run there either. So is most of Bouncy Castle, of which the server uses only Argon2.
+ * Copies the jars of a folder and of its {@code lib} without compression: {@code java StoreJars.java FROM TO}. A package of such
+ * jars is smaller, because it compresses what the classes of a jar have in common.
+ *
+ * <p>Two things are left out: what is for other systems, where the package's Java runtime does not run either; and the classes of
+ * some large libraries that no other class names. No class is changed, and the licences stay.
  */
+@SuppressWarnings("DefaultPackage") // It runs as a source file.
 final class StoreJars {
+    @SuppressWarnings("ArrayRecordComponent") // It is never compared.
+    private record Item(ZipEntry entry, byte[] content) {}
+
     private static final String NATIVE = "META-INF/native/";
     private static final Pattern NATIVE_OF_JNA = Pattern.compile("com/sun/jna/([^/]+-[^/]+)/.*");
-    private static final Pattern UNUSED =
-            Pattern.compile("(META-INF/versions/\\d+/)?org/bouncycastle/(pqc|jcajce|jce)/.*|META-INF/BC[^/]*"
-                    + "|META-INF/services/java.security.Provider");
+    private static final Pattern NATIVE_OF_LZ4 = Pattern.compile("net/jpountz/util/([^/]+/[^/]+)/.*");
+    private static final Pattern FOR_WINDOWS =
+            Pattern.compile("com/sun/jna/platform/win32/.*|org/jline/nativ/Windows/.*");
+
+    /** The server uses only Argon2, and not the provider, which is what needs the signature. */
+    private static final Pattern PROVIDER_OF_BOUNCY_CASTLE = Pattern.compile(
+            "META-INF/(BC[^/]*|services/java.security.Provider|(versions/\\d+/)?OSGI-INF/.*)|org/bouncycastle/pqc/.*");
+
+    /** A class here is kept only if it is named. A library that computes the names of its classes must not be listed. */
+    private static final Pattern ONLY_IF_NAMED = Pattern.compile("(?:META-INF/versions/\\d+/)?((?:org/bouncycastle"
+            + "|org/apache/ratis/thirdparty/(?:com/google|io/netty/(?:handler|resolver))"
+            + "|io/netty/handler|io/micrometer|org/jline/(?:builtins|console|widget)"
+            + "|org/apache/lucene/(?:document|geo|search))/.*)\\.class");
+
+    /** With slashes in code and, after an L, in signatures; with dots for reflection and in the lists of services. */
+    private static final Pattern NAME = Pattern.compile("(?:org|io)[./][\\w$./]+");
+
     private static final boolean MAC = System.getProperty("os.name").startsWith("Mac");
     private static final boolean ARM = System.getProperty("os.arch").equals("aarch64");
 
     private StoreJars() {}
 
     public static void main(String[] arguments) throws IOException {
-        Path to = Files.createDirectories(Path.of(arguments[1]));
-        List<Path> jars;
-        try (Stream<Path> files = Files.list(Path.of(arguments[0]))) {
-            jars = files.filter(file -> file.toString().endsWith(".jar")).toList();
-        }
-        for (Path jar : jars) {
-            try (InputStream in = Files.newInputStream(jar);
-                    OutputStream out = Files.newOutputStream(to.resolve(jar.getFileName()))) {
-                copy(new ZipInputStream(in), new ZipOutputStream(out));
+        Path from = Path.of(arguments[0]);
+        Map<Path, List<Item>> jars = new LinkedHashMap<>();
+        for (Path folder : List.of(from, from.resolve("lib"))) {
+            try (Stream<Path> files = Files.list(folder)) {
+                for (Path jar :
+                        files.filter(file -> file.toString().endsWith(".jar")).toList()) {
+                    jars.put(Path.of(arguments[1]).resolve(from.relativize(jar)), read(jar));
+                }
             }
+        }
+        Map<String, List<Item>> unused =
+                unused(jars.values().stream().flatMap(List::stream).toList());
+        for (Map.Entry<Path, List<Item>> jar : jars.entrySet()) {
+            jar.getValue().removeIf(item -> unused.containsKey(optionalName(item)));
+            write(jar.getValue(), jar.getKey());
         }
     }
 
-    private static void copy(ZipInputStream from, ZipOutputStream to) throws IOException {
-        to.setMethod(ZipOutputStream.STORED);
-        for (ZipEntry entry = from.getNextEntry(); entry != null; entry = from.getNextEntry()) {
-            if (!isNeeded(entry)) {
-                continue;
+    private static List<Item> read(Path jar) throws IOException {
+        boolean isBouncyCastle = jar.getFileName().toString().startsWith("bcprov");
+        List<Item> items = new ArrayList<>();
+        try (ZipInputStream in = new ZipInputStream(Files.newInputStream(jar))) {
+            for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
+                String name = entry.getName();
+                if (isBouncyCastle && name.equals(JarFile.MANIFEST_NAME)) {
+                    items.add(new Item(entry, withoutDigests(in.readAllBytes())));
+                } else if (isForThisSystem(entry)
+                        && !(isBouncyCastle
+                                && PROVIDER_OF_BOUNCY_CASTLE.matcher(name).matches())) {
+                    items.add(new Item(entry, in.readAllBytes()));
+                }
             }
-            byte[] content = from.readAllBytes();
-            CRC32 crc = new CRC32();
-            crc.update(content);
-            ZipEntry stored = new ZipEntry(entry.getName());
-            stored.setTimeLocal(entry.getTimeLocal());
-            stored.setSize(content.length);
-            stored.setCrc(crc.getValue());
-            to.putNextEntry(stored);
-            to.write(content);
         }
-        to.finish();
+        return items;
     }
 
-    private static boolean isNeeded(ZipEntry entry) {
+    private static byte[] withoutDigests(byte[] signed) throws IOException {
+        Manifest manifest = new Manifest(new ByteArrayInputStream(signed));
+        manifest.getEntries().clear();
+        ByteArrayOutputStream plain = new ByteArrayOutputStream();
+        manifest.write(plain);
+        return plain.toByteArray();
+    }
+
+    private static boolean isForThisSystem(ZipEntry entry) {
         String name = entry.getName();
         Matcher jna = NATIVE_OF_JNA.matcher(name);
         if (jna.matches()) {
             return jna.group(1).equals((MAC ? "darwin-" : "linux-") + (ARM ? "aarch64" : "x86-64"));
         }
-        if (name.startsWith(NATIVE) && !entry.isDirectory()) {
-            return isForThisSystem(name);
+        Matcher lz4 = NATIVE_OF_LZ4.matcher(name);
+        if (lz4.matches()) {
+            return lz4.group(1).equals((MAC ? "darwin/" : "linux/") + System.getProperty("os.arch"));
         }
-        return !UNUSED.matcher(name).matches();
+        if (name.startsWith(NATIVE) && !entry.isDirectory()) {
+            return name.endsWith(MAC ? ".jnilib" : ".so") && name.contains(ARM ? "aarch_64" : "x86_64");
+        }
+        return !FOR_WINDOWS.matcher(name).matches();
     }
 
-    private static boolean isForThisSystem(String library) {
-        String system = MAC ? ".jnilib" : System.mapLibraryName("");
-        String processor = ARM ? "aarch_64" : "x86_64";
-        return library.endsWith(system.substring(system.indexOf('.'))) && library.contains(processor);
+    /** The name of a class that is kept only if it is named; else empty. */
+    private static String optionalName(Item item) {
+        Matcher optional = ONLY_IF_NAMED.matcher(item.entry().getName());
+        return optional.matches() ? optional.group(1) : "";
+    }
+
+    /** The optional classes that nothing else names, directly or through others. */
+    private static Map<String, List<Item>> unused(List<Item> items) {
+        Map<String, List<Item>> unused = new HashMap<>();
+        items.forEach(item -> unused.computeIfAbsent(optionalName(item), name -> new ArrayList<>())
+                .add(item));
+        Deque<Item> used = new ArrayDeque<>(unused.remove(""));
+        while (!used.isEmpty()) {
+            for (String text : texts(used.remove())) {
+                NAME.matcher(text).results().forEach(name -> {
+                    used.addAll(unused.getOrDefault(name.group().replace('.', '/'), List.of()));
+                    unused.remove(name.group().replace('.', '/'));
+                });
+            }
+        }
+        return unused;
+    }
+
+    /** The texts in which an item can name a class. */
+    private static List<String> texts(Item item) {
+        String name = item.entry().getName();
+        List<String> texts = new ArrayList<>();
+        if (name.endsWith(".class")) {
+            for (PoolEntry constant : ClassFile.of().parse(item.content()).constantPool()) {
+                if (constant instanceof Utf8Entry text) {
+                    texts.add(text.stringValue());
+                }
+            }
+        } else if (name.startsWith("META-INF/services/")) {
+            texts.add(new String(item.content(), StandardCharsets.UTF_8));
+        }
+        return texts;
+    }
+
+    private static void write(List<Item> items, Path jar) throws IOException {
+        Files.createDirectories(jar.getParent());
+        try (ZipOutputStream out = new ZipOutputStream(new BufferedOutputStream(Files.newOutputStream(jar)))) {
+            out.setMethod(ZipOutputStream.STORED);
+            for (Item item : items) {
+                CRC32 crc = new CRC32();
+                crc.update(item.content());
+                ZipEntry stored = new ZipEntry(item.entry().getName());
+                stored.setTimeLocal(item.entry().getTimeLocal());
+                stored.setSize(item.content().length);
+                stored.setCrc(crc.getValue());
+                out.putNextEntry(stored);
+                out.write(item.content());
+            }
+        }
     }
 }

@@ -41,7 +41,6 @@ fill_tree() {
     "$java_home/bin/jlink" --add-modules "$runtime_modules" --strip-debug --no-header-files --no-man-pages \
         --output "$tree/runtime"
     "$java_home/bin/java" "$home/packages/StoreJars.java" "$program" "$tree"
-    "$java_home/bin/java" "$home/packages/StoreJars.java" "$program/lib" "$tree/lib"
     cp "$home/packages/start-up-cache.sh" "$tree/lib"
     install -D -m 755 "$home/synap" "$tree/bin/synap"
     cp "$home/config.yml" "$home/LICENSE" "$tree"
