@@ -12,7 +12,7 @@ public interface Encoder extends AutoCloseable {
     /** The vector of a text, in a form that only this encoder reads. */
     byte[] encode(String text);
 
-    /** The cosine of two of its vectors. */
+    /** Of two of its vectors: at most 1, and about 0 if the texts have nothing in common. */
     double similarity(byte[] one, byte[] other);
 
     /** Texts that are less similar have nothing in common. */

@@ -7,6 +7,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Enumeration;
 import java.util.List;
 import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
@@ -32,7 +33,13 @@ final class Encoders {
                 jars.add(jar.toUri().toURL());
             }
             // It stays open, because Java cannot unload the native library of a model.
-            ClassLoader loader = new URLClassLoader(jars.toArray(URL[]::new), Encoder.class.getClassLoader());
+            ClassLoader loader = new URLClassLoader(jars.toArray(URL[]::new), Encoder.class.getClassLoader()) {
+                @Override
+                public Enumeration<URL> getResources(String name) throws IOException {
+                    // Only the services of these jars count.
+                    return findResources(name);
+                }
+            };
             return ServiceLoader.load(Encoder.class, loader)
                     .findFirst()
                     .orElseThrow(() -> new IOException("no jar in this folder has an encoder"));

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 public final class PatternSearch implements AutoCloseable {
     /**
      * @param score 1 for a pattern that is the first by its words and by its meaning
-     * @param wordsRank by BM25, from 1; null if it is not among the best
+     * @param wordsRank by BM25 with synonyms, from 1; null if it is not among the best
      * @param meaningRank by similarity, in the same way
      */
     public record Match(
@@ -93,7 +93,7 @@ public final class PatternSearch implements AutoCloseable {
         Iterator<PatternSummary> all = searched(project);
         Encoder encoder = encoder();
         byte[] asked = encoder.encode(plain(question));
-        Ranking ranking = new Ranking(question);
+        Ranking ranking = new Ranking(new Question(question));
         long round = vectors.nextRound();
         long nanosLeft = encoding.toNanos();
         long count = 0;

@@ -2,6 +2,7 @@ package io.synap.analysis.meaning;
 
 import io.synap.analysis.pattern.PatternSummary;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -14,45 +15,41 @@ import org.jspecify.annotations.Nullable;
  * the best. Confined to one thread.
  */
 final class Ranking {
-    /** @param counts how often it has each term of the question */
+    /** @param matches how well it has each term of the question */
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
-    private record Candidate(PatternSummary pattern, int[] counts, int terms, double similarity) {}
+    private record Candidate(PatternSummary pattern, double[] matches, long terms, double similarity) {}
 
     /** Of each of the two rankings. */
     static final int RANKS_MAX = 200;
 
-    /** The usual constants of BM25. */
     private static final double K1 = 1.2;
 
-    private static final double B = 0.75;
+    /** Lower than the usual 0.75, with which a template of one word beats one that has most of the question. */
+    private static final double B = 0.2;
 
-    /** With the usual 60, a pattern that is 50th in both rankings beats the first of one, which may share no word with the question. */
-    private static final int FUSION_OFFSET = 2;
+    /** The usual constant of reciprocal rank fusion. */
+    private static final int FUSION_OFFSET = 60;
 
-    private final Map<String, Integer> asked = new HashMap<>();
-    private final long[] patternsWithTerm;
+    private final Question question;
+    private final double[] patternsWithTerm;
     private final Map<String, Candidate> candidates = new HashMap<>();
     private long patterns;
     private long terms;
 
-    Ranking(String question) {
-        Vocabulary.ENGLISH.terms(question).forEach(term -> asked.putIfAbsent(term, asked.size()));
-        patternsWithTerm = new long[asked.size()];
+    Ranking(Question question) {
+        this.question = question;
+        patternsWithTerm = new double[question.size()];
     }
 
     /** @param similarity 0 if it has no vector, or nothing in common with the question */
     void add(PatternSummary pattern, String text, double similarity) {
-        List<String> own = Vocabulary.ENGLISH.terms(text);
-        int[] counts = new int[asked.size()];
-        for (String term : own) {
-            Integer index = asked.get(term);
-            if (index != null && counts[index]++ == 0) {
-                patternsWithTerm[index]++;
-            }
-        }
+        List<String> stems = Words.stems(text);
+        double[] matches = question.matches(stems);
+        Arrays.setAll(patternsWithTerm, i -> patternsWithTerm[i] + matches[i]);
+        long own = stems.stream().filter(Vocabulary.ENGLISH::counts).count();
         patterns++;
-        terms += own.size();
-        candidates.put(pattern.id(), new Candidate(pattern, counts, own.size(), similarity));
+        terms += own;
+        candidates.put(pattern.id(), new Candidate(pattern, matches, own, similarity));
         if (candidates.size() > 10 * RANKS_MAX) {
             // The weights of the terms are those of the patterns so far, which is a sample of thousands.
             List<Candidate> kept = new ArrayList<>(best(this::bm25));
@@ -107,15 +104,13 @@ final class Ranking {
                 .toList();
     }
 
+    /** A term counts once, because a template repeats a word only by chance. */
     private double bm25(Candidate candidate) {
         double sum = 0;
         for (int i = 0; i < patternsWithTerm.length; i++) {
-            int count = candidate.counts()[i];
-            if (count > 0) {
-                double rarity = Math.log(1 + (patterns - patternsWithTerm[i] + 0.5) / (patternsWithTerm[i] + 0.5));
-                sum += rarity * count / (count + K1 * (1 - B + B * candidate.terms() * patterns / terms));
-            }
+            double rarity = Math.log(1 + (patterns - patternsWithTerm[i] + 0.5) / (patternsWithTerm[i] + 0.5));
+            sum += rarity * candidate.matches()[i];
         }
-        return sum;
+        return sum == 0 ? 0 : sum / (1 + K1 * (1 - B + B * candidate.terms() * patterns / terms));
     }
 }

@@ -15,13 +15,16 @@ import java.util.Set;
 /** The words of operators, from the resource {@code vocabulary.txt}, which explains its format. Immutable. */
 final class Vocabulary {
     /** @param name unique, and unlike any stem */
-    record Group(String name, double weight) {}
+    record Group(String name, double weight, List<List<String>> phrases) {}
+
+    /** A phrase of a text that belongs to a group, and to so many in all. */
+    record Use(List<String> stems, Group group, int groups) {}
 
     static final Vocabulary ENGLISH = new Vocabulary();
-    static final int PHRASE_WORDS_MAX = 3;
+    private static final int PHRASE_WORDS_MAX = 3;
 
     private final Set<String> ignored = new HashSet<>();
-    private final Map<String, List<Group>> groups = new HashMap<>();
+    private final Map<List<String>, List<Group>> groups = new HashMap<>();
 
     private Vocabulary() {
         for (String line : read().lines().toList()) {
@@ -29,18 +32,16 @@ final class Vocabulary {
                 continue;
             }
             List<String> words = List.of(line.split(" +", -1));
-            Group group = new Group(line, Double.parseDouble(words.getFirst()));
-            words.stream()
-                    .skip(1)
-                    .map(each -> String.join(" ", Words.stems(each)))
-                    .distinct()
-                    .forEach(phrase -> add(phrase, group));
+            List<List<String>> phrases =
+                    words.stream().skip(1).map(Words::stems).distinct().toList();
+            Group group = new Group(line, Double.parseDouble(words.getFirst()), phrases);
+            phrases.forEach(phrase -> add(phrase, group));
         }
     }
 
-    private void add(String phrase, Group group) {
+    private void add(List<String> phrase, Group group) {
         if (group.weight() == 0) {
-            ignored.add(phrase);
+            ignored.addAll(phrase);
         } else {
             groups.computeIfAbsent(phrase, key -> new ArrayList<>()).add(group);
         }
@@ -59,13 +60,15 @@ final class Vocabulary {
         return !ignored.contains(stem);
     }
 
-    /** The stems of a text that count. */
-    List<String> terms(String text) {
-        return Words.stems(text).stream().filter(this::counts).toList();
-    }
-
-    /** @param phrase stems with blanks between them */
-    List<Group> groupsOf(String phrase) {
-        return groups.getOrDefault(phrase, List.of());
+    List<Use> uses(List<String> stems) {
+        List<Use> uses = new ArrayList<>();
+        for (int start = 0; start < stems.size(); start++) {
+            for (int end = start + 1; end <= Math.min(stems.size(), start + PHRASE_WORDS_MAX); end++) {
+                List<String> phrase = stems.subList(start, end);
+                List<Group> all = groups.getOrDefault(phrase, List.of());
+                all.forEach(group -> uses.add(new Use(phrase, group, all.size())));
+            }
+        }
+        return uses;
     }
 }

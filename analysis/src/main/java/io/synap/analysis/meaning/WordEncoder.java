@@ -17,6 +17,9 @@ final class WordEncoder implements Encoder {
     /** Of all runs of a stem together. They find misspelt, shortened and joined words. */
     private static final double RUNS_WEIGHT = 0.6;
 
+    /** Each text counts as if it had about eight more words that no other has. Else the shortest would be similar to most questions. */
+    private static final double PADDING = 15;
+
     private static final int RUN_CHARS = 4;
     private static final int ONE = 255;
 
@@ -27,23 +30,20 @@ final class WordEncoder implements Encoder {
 
     @Override
     public double similarityMin() {
-        return 0.1;
+        return 0.012;
     }
 
     @Override
     public byte[] encode(String text) {
         Map<Integer, Double> values = new TreeMap<>();
         List<String> stems = Words.stems(text);
-        for (int i = 0; i < stems.size(); i++) {
-            addStem(values, stems.get(i));
-            for (int end = i + 1; end <= Math.min(stems.size(), i + Vocabulary.PHRASE_WORDS_MAX); end++) {
-                List<Vocabulary.Group> groups = Vocabulary.ENGLISH.groupsOf(String.join(" ", stems.subList(i, end)));
-                // A word with many meanings says less about each.
-                groups.forEach(each -> add(values, each.name(), each.weight() / Math.sqrt(Math.sqrt(groups.size()))));
-            }
+        stems.forEach(stem -> addStem(values, stem));
+        for (Vocabulary.Use use : Vocabulary.ENGLISH.uses(stems)) {
+            // A word with many meanings says less about each.
+            add(values, use.group().name(), use.group().weight() / Math.sqrt(Math.sqrt(use.groups())));
         }
-        double length = Math.sqrt(
-                values.values().stream().mapToDouble(each -> each * each).sum());
+        double length = Math.sqrt(PADDING
+                + values.values().stream().mapToDouble(each -> each * each).sum());
         ByteBuffer vector = ByteBuffer.allocate(values.size() * Integer.BYTES);
         values.forEach((dimension, value) -> vector.putInt(dimension << 8 | (int) Math.round(ONE * value / length)));
         return vector.array();
@@ -77,6 +77,6 @@ final class WordEncoder implements Encoder {
             i += a >> 8 <= b >> 8 ? Integer.BYTES : 0;
             j += b >> 8 <= a >> 8 ? Integer.BYTES : 0;
         }
-        return Math.min(1, (double) sum / (ONE * ONE));
+        return (double) sum / (ONE * ONE);
     }
 }

@@ -8,8 +8,7 @@ import java.util.Locale;
 final class Words {
     /** The first one that fits is removed. */
     private static final List<String> ENDINGS = List.of(
-            "ization", "ation", "ating", "ated", "ate", "izing", "ized", "ize", "ment", "ion", "ing", "ure", "ed",
-            "ly");
+            "ization", "ation", "ating", "ated", "ate", "izing", "ized", "ize", "ment", "ion", "ing", "ure", "ed");
 
     private static final int STEM_CHARS_MIN = 3;
 
@@ -56,7 +55,9 @@ final class Words {
         if (stem.endsWith("ies") || stem.endsWith("ied")) {
             return stem.substring(0, stem.length() - 3) + "y";
         }
-        if (stem.endsWith("s") && !stem.endsWith("ss") && !stem.endsWith("us")) {
+        if (stem.endsWith("ully") || stem.endsWith("ally") || stem.endsWith("edly")) {
+            stem = stem.substring(0, stem.length() - 2);
+        } else if (stem.endsWith("s") && !stem.endsWith("ss") && !stem.endsWith("us")) {
             stem = stem.substring(0, stem.length() - 1);
         }
         for (String ending : ENDINGS) {

@@ -12,12 +12,14 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,13 +32,14 @@ import org.junit.jupiter.api.Test;
  */
 class QuestionsTest {
     /** The shares of the questions that have an answer among the first five patterns. */
-    private record Shares(double bm25, double vectors, double fused) {}
+    private record Shares(double bm25, double withSynonyms, double vectors, double fused) {}
 
     private static final Path LOGHUB = Path.of(System.getProperty("synap.loghub", "../../shared/data/loghub"));
     private static final Pattern LABEL = Pattern.compile(",(E\\d+),");
     private static final int FIRST = 5;
 
     private static final Map<String, PatternSummary> PATTERNS = new HashMap<>();
+    private static final Map<String, List<String>> TERMS = new HashMap<>();
 
     /** The ids of the patterns, by a set and the id of an event. */
     private static final Map<String, Set<String>> OF_EVENT = new HashMap<>();
@@ -65,6 +68,7 @@ class QuestionsTest {
                     row[1],
                     Patterns.of(row[1], row[2], 1),
                     (before, one) -> Patterns.of(row[1], row[2], before.count() + 1));
+            TERMS.computeIfAbsent(row[1], id -> terms(row[2]));
             String event =
                     LABEL.matcher(labels.get(i)).results().toList().getLast().group(1);
             OF_EVENT.computeIfAbsent(
@@ -82,7 +86,7 @@ class QuestionsTest {
                     .toList();
         }
         assertThat(questions).hasSize(50);
-        double[] found = new double[3];
+        double[] found = new double[4];
         String encoder = "";
         for (String line : questions) {
             String[] parts = line.split(" ", 3);
@@ -93,16 +97,44 @@ class QuestionsTest {
             List<PatternSearch.Match> answers = result.matches().stream()
                     .filter(each -> right.contains(each.id()))
                     .toList();
-            found[0] += answers.stream().anyMatch(each -> isFirst(each.wordsRank())) ? 1 : 0;
-            found[1] += answers.stream().anyMatch(each -> isFirst(each.meaningRank())) ? 1 : 0;
-            found[2] +=
+            found[0] += bm25(parts[2]).anyMatch(right::contains) ? 1 : 0;
+            found[1] += answers.stream().anyMatch(each -> isFirst(each.wordsRank())) ? 1 : 0;
+            found[2] += answers.stream().anyMatch(each -> isFirst(each.meaningRank())) ? 1 : 0;
+            found[3] +=
                     answers.stream().anyMatch(each -> isFirst(result.matches().indexOf(each) + 1)) ? 1 : 0;
             encoder = result.encoder();
         }
-        Shares shares =
-                new Shares(found[0] / questions.size(), found[1] / questions.size(), found[2] / questions.size());
+        Shares shares = new Shares(
+                found[0] / questions.size(),
+                found[1] / questions.size(),
+                found[2] / questions.size(),
+                found[3] / questions.size());
         System.out.println(file + ", " + PATTERNS.size() + " patterns, " + encoder + ": " + shares);
         return shares;
+    }
+
+    /** The first patterns by BM25 as in the textbook, on the same stems. */
+    private static Stream<String> bm25(String question) {
+        double average = TERMS.values().stream().mapToInt(List::size).average().orElseThrow();
+        Map<String, Double> scores = new TreeMap<>();
+        for (String term : Set.copyOf(terms(question))) {
+            long having =
+                    TERMS.values().stream().filter(each -> each.contains(term)).count();
+            double rarity = Math.log(1 + (TERMS.size() - having + 0.5) / (having + 0.5));
+            TERMS.forEach((id, terms) -> {
+                int times = Collections.frequency(terms, term);
+                scores.merge(id, rarity * times / (times + 1.2 * (0.25 + 0.75 * terms.size() / average)), Double::sum);
+            });
+        }
+        return scores.entrySet().stream()
+                .filter(each -> each.getValue() > 0)
+                .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
+                .limit(FIRST)
+                .map(Map.Entry::getKey);
+    }
+
+    private static List<String> terms(String text) {
+        return Words.stems(text).stream().filter(Vocabulary.ENGLISH::counts).toList();
     }
 
     private static boolean isFirst(@Nullable Integer rank) {
@@ -126,7 +158,7 @@ class QuestionsTest {
     void theBuiltInEncoderFindsMoreThanBm25Alone() throws IOException {
         Shares shares = measure("");
 
-        assertThat(shares.fused()).isGreaterThan(shares.bm25());
+        assertThat(shares.fused()).isGreaterThan(0.65).isGreaterThan(shares.bm25());
     }
 
     @Test

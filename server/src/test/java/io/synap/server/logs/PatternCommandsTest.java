@@ -72,6 +72,23 @@ class PatternCommandsTest {
     }
 
     @Test
+    void aQuestionFindsAPatternByItsMeaningOrItsNameUnlessItIsIgnored() {
+        String search = patterns.replace("/patterns", "/pattern-search?question=");
+        String gone = id("gone");
+        assertThat(server.get(search + "what+is+missing")
+                        .ok()
+                        .at("/matches/0/id")
+                        .asText())
+                .isEqualTo(gone);
+
+        edit("PATCH", "/" + gone, "{\"name\":\"Varnish\"}");
+        assertThat(server.get(search + "varnish").ok().findValuesAsText("id")).containsExactly(gone);
+        edit("PATCH", "/" + gone, "{\"ignored\":true}");
+        assertThat(server.get(search + "varnish").ok().path("matches")).isEmpty();
+        assertThat(server.get(search).code()).isEqualTo("INVALID_ARGUMENT");
+    }
+
+    @Test
     void aMergedPatternIsFoundByEachIdWithAllItsRecords() {
         String warm = id("warm");
         String gone = id("gone");
