@@ -1,8 +1,11 @@
 package io.synap.analysis;
 
+import io.synap.analysis.anomaly.AnomalyCommands;
+import io.synap.analysis.anomaly.Calculations;
 import io.synap.analysis.classify.ClassCommands;
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.correlation.CorrelationCommands;
 import io.synap.analysis.duration.BottleneckCommands;
 import io.synap.analysis.index.LogIndex;
 import io.synap.analysis.loki.LokiApi;
@@ -54,6 +57,9 @@ public final class LogAnalysis implements AutoCloseable {
         handlers.putAll(new ProjectCommands(store, sources, files).handlers());
         handlers.putAll(new PatternCommands(store).handlers());
         handlers.putAll(new ClassCommands(store).handlers());
+        Calculations calculations = new Calculations();
+        handlers.putAll(new AnomalyCommands(store, calculations).handlers());
+        handlers.putAll(new CorrelationCommands(store, calculations).handlers());
         handlers.putAll(new RecordCommands(store).handlers());
         handlers.putAll(new LokiApi(store, index).handlers());
         analyses = new AnalysisCommands(store);
@@ -74,6 +80,8 @@ public final class LogAnalysis implements AutoCloseable {
         all.addAll(LokiApi.COMMANDS);
         all.addAll(AnalysisCommands.COMMANDS);
         all.addAll(BottleneckCommands.COMMANDS);
+        all.addAll(AnomalyCommands.COMMANDS);
+        all.addAll(CorrelationCommands.COMMANDS);
         all.addAll(Shippers.COMMANDS);
         all.addAll(SourceCommands.COMMANDS);
         return all;

@@ -4,6 +4,7 @@ import io.synap.analysis.anomaly.Finding.Kind;
 import io.synap.analysis.pattern.KnownPatterns;
 import io.synap.analysis.pattern.PatternSummary;
 import io.synap.analysis.records.RecordQuery.Found;
+import io.synap.analysis.records.Selection.Progress;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -61,8 +62,7 @@ public final class Anomalies {
             long windowMs,
             List<String> limitsReached) {}
 
-    static final Comparator<Finding> ORDER = Comparator.comparing((Finding each) -> each.patternId() == null
-                    || PatternSummary.LEVELS.indexOf(each.level()) < PatternSummary.LEVELS.indexOf("error"))
+    static final Comparator<Finding> ORDER = Comparator.comparing((Finding each) -> !each.isOfError())
             .thenComparingDouble(each -> -each.score())
             .thenComparingLong(Finding::fromMs)
             .thenComparing(Finding::toString);
@@ -104,24 +104,28 @@ public final class Anomalies {
     }
 
     public Result result() {
+        return result(share -> true);
+    }
+
+    /** @param progress can end the comparison of counts; the result then names that as a limit */
+    public Result result(Progress progress) {
         if (records == 0) {
             return new Result(List.of(), 0, Map.of(), 0, options.windowMillis(), List.of());
         }
         Windows windows = Windows.of(counts, options, limits);
-        List<Finding> all = new ArrayList<>(NewPatterns.findings(counts, known, options, windows.widthMillis()));
-        Map<String, Finding> appeared =
-                all.stream().collect(Collectors.toMap(each -> String.valueOf(each.patternId()), each -> each));
-        for (Finding each : new Rates(counts, windows, options.sensitivity(), limits).findings(all)) {
-            Finding first = options.kinds().contains(Kind.NEW_PATTERN) ? appeared.get(each.patternId()) : null;
-            if (first == null
-                    || each.kind() != Kind.FREQUENCY
-                    || !each.overlaps(first.fromMs(), first.fromMs() + windows.widthMillis())) {
-                all.add(each);
-            }
+        List<Finding> all = new ArrayList<>();
+        if (options.kinds().contains(Kind.NEW_PATTERN)) {
+            all.addAll(NewPatterns.findings(counts, known, options, windows.widthMillis()));
         }
+        all.addAll(Incidents.besides(
+                all, new Rates(counts, windows, options.sensitivity(), limits).findings(all, progress)));
+        // A small change shows only over a longer time.
+        List<Finding> slow = new Rates(counts, windows.wider(), options.sensitivity(), limits).findings(all, progress);
+        all.addAll(Incidents.besides(
+                all, slow.stream().filter(each -> each.kind() == Kind.FREQUENCY).toList()));
         all.addAll(sessions.findings(windows.startMillis(), windows.endMillis()));
         all.addAll(values.findings());
-        List<Finding> wanted = all.stream()
+        List<Finding> single = all.stream()
                 .filter(each -> options.kinds().contains(each.kind())
                         && each.overlaps(options.fromMillis(), options.toMillis()))
                 .filter(each -> each.patternId() == null
@@ -130,6 +134,7 @@ public final class Anomalies {
                                 .orElse(false))
                 .sorted(ORDER)
                 .toList();
+        List<Finding> wanted = Incidents.grouped(single, windows.widthMillis());
         return new Result(
                 wanted.stream().limit(options.limit()).toList(),
                 wanted.size(),

@@ -1,10 +1,6 @@
 package io.synap.analysis.anomaly;
 
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
@@ -68,22 +64,27 @@ final class Baseline {
     }
 
     private void seasonal(double flat) {
-        Map<Long, List<Integer>> byTime = new HashMap<>();
-        for (int window = first; window <= last; window++) {
-            byTime.computeIfAbsent(Math.floorMod(local[window], period), time -> new ArrayList<>())
-                    .add(window);
-        }
         for (int window = 0; window < counts.length; window++) {
-            List<Integer> same = byTime.getOrDefault(Math.floorMod(local[window], period), List.of());
-            int self = window;
-            long centre = Math.clamp(window, first, last);
-            double[] peers = same.stream()
-                    .filter(peer -> peer != self && Math.abs(peer - centre) <= PEERS_REACH * period)
-                    .mapToDouble(peer -> counts[peer])
-                    .toArray();
+            // Outside its life, a series is expected to go on as it did at that end.
+            long outside = (window - Math.clamp(window, first, last)) / period;
+            double[] peers = peers(window, period, -outside, first, last);
             // A few small counts are often all zero by chance.
             expected[window] = Math.max(centre(peers), Math.min(flat, SMALL / peers.length));
         }
+    }
+
+    /** The counts at the same local time in the seasons around the one that is so many later. */
+    private double[] peers(int window, long season, long later, int from, int to) {
+        double[] peers = new double[2 * PEERS_REACH + 1];
+        int count = 0;
+        for (long times = later - PEERS_REACH; times <= later + PEERS_REACH; times++) {
+            long near = window + times * season;
+            long peer = near < from || near > to ? -1 : near - (local[(int) near] - local[window] - times * season);
+            if (times != 0 && peer >= from && peer <= to) {
+                peers[count++] = counts[(int) peer];
+            }
+        }
+        return Arrays.copyOf(peers, count);
     }
 
     /** The median, or for small counts the mean without its outliers. Never 0. */
@@ -92,8 +93,11 @@ final class Baseline {
         if (median >= SMALL) {
             return median;
         }
-        double cap = 2 * median + 3;
-        return (Arrays.stream(values).map(each -> Math.min(each, cap)).sum() + 1) / (values.length + 1);
+        double sum = 1;
+        for (double each : values) {
+            sum += Math.min(each, 2 * median + 3);
+        }
+        return sum / (values.length + 1);
     }
 
     /** How much the counts vary beyond chance, as a share. Windows with small counts cannot show that. */
@@ -144,13 +148,7 @@ final class Baseline {
      */
     double[] seasonalCounts(int window) {
         long season = period == 0 && perDay > 1 ? perDay : 7 * perDay;
-        return period == season
-                ? new double[0]
-                : IntStream.rangeClosed(-PEERS_MIN, PEERS_MIN)
-                        .mapToLong(times -> window + times * season)
-                        .filter(peer -> peer != window && peer >= 0 && peer < counts.length)
-                        .mapToDouble(peer -> counts[(int) peer])
-                        .toArray();
+        return period == season ? new double[0] : peers(window, season, 0, 0, counts.length - 1);
     }
 
     String describe() {

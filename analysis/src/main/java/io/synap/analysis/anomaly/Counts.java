@@ -59,8 +59,9 @@ final class Counts {
             pattern.source = source;
             patterns.put(pattern.id, pattern);
         }
-        add(source, record);
-        add(pattern, record);
+        Level level = Levels.of(record);
+        add(source, record, level);
+        add(pattern, record, level);
         if (pattern != null && pattern.source != source) {
             pattern.source = null;
         }
@@ -77,10 +78,10 @@ final class Counts {
         return all.size() < max;
     }
 
-    private void add(@Nullable Series series, Found record) {
+    private void add(@Nullable Series series, Found record, Level level) {
         if (series != null) {
             series.all.add(record);
-            Level level = record.entry().level();
+
             series.level = level.compareTo(series.level) > 0 ? level : series.level;
             if (series.cells != null) {
                 cell(series.cells, record.timeMillis()).add(record);

@@ -1,6 +1,8 @@
 package io.synap.analysis.anomaly;
 
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.synap.analysis.parse.Level;
+import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param explanation one sentence with the threshold and its reason
  * @param recordId of an example; for a silence, of a record before it. {@link RecentAnomalies} can leave it null
  * @param level the most severe one of the pattern or the source
+ * @param relatedPatternIds up to 100 further patterns that did the same at the same time
  */
 public record Finding(
         Kind kind,
@@ -27,7 +30,8 @@ public record Finding(
         @Nullable String patternId,
         @Nullable String template,
         @Nullable String source,
-        @Nullable String session) {
+        @Nullable String session,
+        List<String> relatedPatternIds) {
     /** What is unusual. */
     public enum Kind {
         NEW_PATTERN,
@@ -43,11 +47,15 @@ public record Finding(
         }
     }
 
+    boolean isOfError() {
+        return patternId != null && Level.of(level).compareTo(Level.ERROR) >= 0;
+    }
+
     boolean overlaps(long from, long to) {
         return fromMs < to && from < toMs;
     }
 
-    Finding with(@Nullable String example, @Nullable String ofSession) {
+    Finding with(@Nullable String example, @Nullable String ofSession, List<String> related) {
         return new Finding(
                 kind,
                 fromMs,
@@ -62,6 +70,7 @@ public record Finding(
                 patternId,
                 template,
                 source,
-                ofSession);
+                ofSession,
+                related);
     }
 }

@@ -2,6 +2,7 @@ package io.synap.analysis.anomaly;
 
 import io.synap.analysis.anomaly.Finding.Kind;
 import io.synap.analysis.anomaly.Series.Measure;
+import io.synap.analysis.records.Selection.Progress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -23,6 +24,7 @@ final class Rates {
 
     private final Windows windows;
     private final Sensitivity sensitivity;
+    private final Set<String> limits;
     private final long[] local;
     private final double[] total;
     private final List<Series> examined;
@@ -30,6 +32,7 @@ final class Rates {
 
     Rates(Counts counts, Windows windows, Sensitivity sensitivity, Set<String> limits) {
         this.windows = windows;
+        this.limits = limits;
         this.sensitivity = sensitivity;
         local = windows.local();
         total = counts(windows.cells(counts.total));
@@ -54,10 +57,14 @@ final class Rates {
     }
 
     /** @param known findings that need not be reported again in another way */
-    List<Finding> findings(List<Finding> known) {
+    List<Finding> findings(List<Finding> known, Progress progress) {
         List<Finding> found = new ArrayList<>();
         Mix mix = new Mix(windows);
         for (Series series : examined) {
+            if (!progress.goesOn(1)) {
+                limits.add("The time ended before all patterns were examined for frequency and silence.");
+                return Incidents.withoutRepeats(found);
+            }
             Cell[] cells = windows.cells(series.cells);
             Baseline baseline = new Baseline(counts(cells), local, windows.widthMillis());
             changes(series, cells, baseline, 1, found);

@@ -126,7 +126,7 @@ public final class RecentAnomalies {
         }
         List<Finding> fresh = fresh();
         Stream<Finding> changes = new Rates(counts, windows, sensitivity, new HashSet<>())
-                .findings(fresh).stream()
+                .findings(fresh, share -> true).stream()
                         .filter(each -> each.toMs() > fromMillis && !wasSoYesterday(each))
                         .filter(each ->
                                 fresh.stream().noneMatch(other -> Objects.equals(other.patternId(), each.patternId())));
@@ -138,7 +138,7 @@ public final class RecentAnomalies {
 
     private static Series series(PatternSummary pattern) {
         Series series = new Series(pattern.id(), pattern.template());
-        series.level = Level.of(pattern.severity());
+        series.level = Levels.of(Level.of(pattern.severity()), pattern.template());
         return series;
     }
 
@@ -195,7 +195,7 @@ public final class RecentAnomalies {
                 .forEach(record -> found.replaceAll(each -> each.recordId() == null
                                 && record.patternId().equals(each.patternId())
                                 && record.timeMillis() >= exampleFrom(each)
-                        ? each.with(record.id(), null)
+                        ? each.with(record.id(), null, List.of())
                         : each));
     }
 

@@ -3,6 +3,7 @@ package io.synap.analysis.anomaly;
 import io.synap.analysis.anomaly.Finding.Kind;
 import io.synap.analysis.parse.Level;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +58,7 @@ final class Series {
                 isPattern() ? id : null,
                 template,
                 origin == null ? null : origin.id,
-                null);
+                null,
+                List.of());
     }
 }

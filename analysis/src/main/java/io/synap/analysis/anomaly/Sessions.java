@@ -178,7 +178,7 @@ final class Sessions {
                 Kind.SESSION, session.all.firstMillis, session.all.lastMillis + 1, measure, session.all, text);
         found.merge(
                 session.name,
-                finding.with(finding.recordId(), session.name),
+                finding.with(finding.recordId(), session.name, List.of()),
                 (one, other) -> other.score() > one.score() ? other : one);
     }
 

@@ -72,6 +72,17 @@ record Windows(long startMillis, long widthMillis, int count, long endMillis, Zo
         return cells.get(next);
     }
 
+    /** About ten times as wide, or a day. */
+    Windows wider() {
+        long width = WIDTHS_MILLIS.stream()
+                .filter(each -> each >= 8 * widthMillis)
+                .findFirst()
+                .orElse(DAY_MILLIS);
+        long first = Math.floorDiv(startMillis, width);
+        return new Windows(
+                first * width, width, (int) (Math.floorDiv(endMillis - 1, width) - first + 1), endMillis, zone);
+    }
+
     long start(int window) {
         return startMillis + window * widthMillis;
     }

@@ -1,5 +1,6 @@
 package io.synap.analysis.correlation;
 
+import io.synap.analysis.anomaly.Levels;
 import io.synap.analysis.anomaly.Sensitivity;
 import io.synap.analysis.anomaly.Words;
 import io.synap.analysis.correlation.Correlation.Party;
@@ -114,9 +115,8 @@ public final class Correlations {
             return;
         }
         tally.source = tally.records++ == 0 || record.source().equals(tally.source) ? record.source() : null;
-        tally.level = record.entry().level().compareTo(tally.level) > 0
-                ? record.entry().level()
-                : tally.level;
+        Level level = Levels.of(record);
+        tally.level = level.compareTo(tally.level) > 0 ? level : tally.level;
         places += tally.moments.add(record.timeMillis());
         while (places > PLACES_MAX) {
             Moments largest = tallies.values().stream()

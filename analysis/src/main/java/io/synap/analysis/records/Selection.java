@@ -7,7 +7,9 @@ import io.synap.analysis.pattern.StoredPatterns;
 import io.synap.analysis.records.RecordQuery.Found;
 import io.synap.analysis.store.LogStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
 import io.synap.protocol.error.SynapException;
@@ -28,6 +30,8 @@ public final class Selection {
             return share -> System.nanoTime() - deadline < 0;
         }
     }
+
+    private static final int PAGE_EVENTS = 16;
 
     private final ProjectRooms rooms;
     private final RecordQuery query;
@@ -69,8 +73,32 @@ public final class Selection {
             if (!progress.goesOn((event.offset() - room.firstOffset()) / offsets)) {
                 return false;
             }
-            query.matching(event).forEach(each -> reader.accept(each.withPattern(patterns.idOf(each.patternId()))));
+            read(event, reader);
         }
         return true;
+    }
+
+    /** The same from the last event to the first, so that a reading that is ended has the latest records. */
+    public boolean forEachNewestFirst(Consumer<Found> reader, Progress progress) {
+        RoomInfo room = rooms.rooms().info(rooms.records());
+        double offsets = room.nextOffset() - room.firstOffset();
+        for (long next = room.nextOffset() - 1; next >= room.firstOffset(); ) {
+            ReadOptions backwards = new ReadOptions(From.offset(next), PAGE_EVENTS, Duration.ZERO, true);
+            EventPage<byte[]> page = rooms.rooms().read(rooms.records(), backwards);
+            for (RoomEvent<byte[]> event : page.events()) {
+                if (!progress.goesOn((room.nextOffset() - 1 - event.offset()) / offsets)) {
+                    return false;
+                }
+                read(event, reader);
+            }
+            next = page.more() && !page.events().isEmpty()
+                    ? page.events().getLast().offset() - 1
+                    : -1;
+        }
+        return true;
+    }
+
+    private void read(RoomEvent<byte[]> event, Consumer<Found> reader) {
+        query.matching(event).forEach(each -> reader.accept(each.withPattern(patterns.idOf(each.patternId()))));
     }
 }

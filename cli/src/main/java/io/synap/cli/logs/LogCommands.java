@@ -43,6 +43,7 @@ public final class LogCommands {
         Reading.addTo(logs);
         AnalysisCommands.addTo(logs);
         logs.add(ClassCommands.group());
+        AnomalyCommands.addTo(logs);
         logs.add(PatternCommands.group()).add(SourceCommands.group()).add(files());
         Columns counts = new Columns()
                 .column("source")

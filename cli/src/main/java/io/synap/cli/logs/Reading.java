@@ -74,7 +74,18 @@ final class Reading {
                 .runs(Reading::tail);
     }
 
-    private static RequestBuilder request(Invocation run, Instant now) {
+    /** The options that select the records of a calculation. {@link #request} reads them. */
+    static List<Parameter<?>> filters() {
+        return List.of(
+                level("level__gte"),
+                LogCommands.SEARCH,
+                WHERE,
+                SINCE,
+                FROM,
+                Parameter.instant("--to TIME", "to", "End before this time."));
+    }
+
+    static RequestBuilder request(Invocation run, Instant now) {
         if (run.has(SINCE) && run.has(FROM)) {
             throw run.misused("use either --since or --from");
         }

@@ -1,0 +1,106 @@
+package io.synap.analysis.anomaly;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.command.Handler;
+import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.Reply;
+import io.synap.analysis.command.Request;
+import io.synap.analysis.records.Selection;
+import io.synap.analysis.store.Json;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** Runs the commands that calculate over all records: one at a time, which bounds their memory, and each within a time. Thread-safe. */
+public final class Calculations {
+    /** Calculates an answer. */
+    public interface Calculation {
+        /** @param time that it may take */
+        ObjectNode run(Request request, Duration time);
+    }
+
+    private static final long WAIT_SECONDS_MAX = 15;
+    /** They wait on threads that other reads need too. */
+    private static final int REQUESTS_MAX = 3;
+
+    private final Semaphore places = new Semaphore(REQUESTS_MAX);
+    private final Semaphore turn = new Semaphore(1, true);
+
+    /** Adds the arguments and the members that all of them have. */
+    public static LogCommand declare(LogCommand command) {
+        return Selection.declare(
+                command.takes("project:string " + command.takes() + " limit?:integer timeout_ms?:integer")
+                        .answers(command.answers() + " partial:boolean limits_reached:array"));
+    }
+
+    public Handler handler(Calculation calculation) {
+        return request -> {
+            Duration time = Duration.ofMillis(request.integer("timeout_ms", 10_000, 1, 60_000));
+            if (request.time("from", Long.MIN_VALUE) >= request.time("to", Long.MAX_VALUE)) {
+                throw Request.invalid("from must be before to");
+            }
+            if (!places.tryAcquire()) {
+                throw busy();
+            }
+            try {
+                return Reply.of(inTurn(calculation, request, time));
+            } finally {
+                places.release();
+            }
+        };
+    }
+
+    private ObjectNode inTurn(Calculation calculation, Request request, Duration time) {
+        try {
+            if (!turn.tryAcquire(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
+                throw busy();
+            }
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+            throw busy();
+        }
+        try {
+            return calculation.run(request, time);
+        } finally {
+            turn.release();
+        }
+    }
+
+    private static SynapException busy() {
+        return new SynapException(ErrorCode.OVERLOADED, "too many calculations over logs at once; try again later");
+    }
+
+    /** The JSON of a result, with the limits that it has reached. */
+    public static ObjectNode answer(Object result, Collection<String> limits, boolean hasReadAll) {
+        List<String> all = Stream.concat(
+                        hasReadAll ? Stream.of() : Stream.of("The time ended before the oldest records were read."),
+                        limits.stream())
+                .toList();
+        ObjectNode json = Json.MAPPER.valueToTree(result);
+        return json.put("partial", !all.isEmpty()).set("limits_reached", Json.MAPPER.valueToTree(all));
+    }
+
+    public static int limit(Request request) {
+        return (int) request.integer("limit", 100, 1, 1000);
+    }
+
+    /** An array of texts, or one text with commas between them. Empty if the request does not have it. */
+    public static List<String> texts(Request request, String name, int max) {
+        JsonNode value = request.arguments().path(name);
+        List<String> all = !request.has(name)
+                ? List.of()
+                : value.isArray()
+                        ? value.valueStream().map(JsonNode::asText).toList()
+                        : List.of(request.text(name).split(",", -1));
+        if (all.size() > max) {
+            throw Request.invalid(name + " has at most " + max + " items");
+        }
+        return all;
+    }
+}

@@ -1,0 +1,142 @@
+package io.synap.analysis.correlation;
+
+import io.synap.analysis.anomaly.Levels;
+import io.synap.analysis.parse.Level;
+import io.synap.analysis.records.RecordQuery.Found;
+import io.synap.analysis.records.Selection.Progress;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Estimates how far the clocks of several sources differ. It keeps at most about 20 MB. Confined to one thread. */
+final class Clocks {
+    static final int SOURCES_MAX = 16;
+    private static final int PLACES_MAX = 32_768;
+
+    /** A source or a file of a project. */
+    record Origin(String project, String source) {
+        static Origin of(Found record) {
+            return new Origin(record.project(), record.source());
+        }
+    }
+
+    /** What is known of one source. */
+    static final class Clock {
+        final Origin origin;
+        long records;
+        long firstMillis = Long.MAX_VALUE;
+        long lastMillis = Long.MIN_VALUE;
+        Skew skew = Skew.NONE;
+
+        private final SharedIds ids = new SharedIds();
+        private final Moments all = new Moments();
+        private final Moments problems = new Moments();
+        /** The precision of its times. */
+        private long stepMillis = 1000;
+
+        private Clock(Origin origin) {
+            this.origin = origin;
+        }
+    }
+
+    private final Map<Origin, Clock> clocks = new HashMap<>();
+    private final String idAttribute;
+    private final Set<String> limits;
+
+    /** @param idAttribute that has the id of a request; empty for the usual places */
+    Clocks(String idAttribute, Set<String> limits) {
+        this.idAttribute = idAttribute;
+        this.limits = limits;
+    }
+
+    void add(Found record) {
+        if (record.entry().continuation()) {
+            return;
+        }
+        if (clocks.size() == SOURCES_MAX && !clocks.containsKey(Origin.of(record))) {
+            limits.add("Only " + SOURCES_MAX + " sources are shown; choose them with source__in.");
+            return;
+        }
+        Clock clock = clocks.computeIfAbsent(Origin.of(record), Clock::new);
+        long millis = record.timeMillis();
+        clock.records++;
+        clock.firstMillis = Math.min(clock.firstMillis, millis);
+        clock.lastMillis = Math.max(clock.lastMillis, millis);
+        clock.stepMillis = millis % 1000 == 0 ? clock.stepMillis : 1;
+        clock.ids.add(record.entry(), millis, idAttribute);
+        add(clock.all, millis);
+        if (Levels.of(record).compareTo(Level.WARN) >= 0) {
+            add(clock.problems, millis);
+        }
+    }
+
+    private static void add(Moments moments, long millis) {
+        moments.add(millis);
+        if (moments.places() > PLACES_MAX) {
+            moments.halve();
+        }
+    }
+
+    /**
+     * All sources with their skews, the reference first.
+     *
+     * @param reference a source; if none has this id, the one with the most records
+     */
+    List<Clock> estimate(String reference, long skewMillisMax, Progress progress) {
+        List<Clock> all = clocks.values().stream()
+                .sorted(Comparator.comparing(
+                                (Clock each) -> !each.origin.source().equals(reference))
+                        .thenComparingLong(each -> -each.records)
+                        .thenComparing(each -> each.origin.toString()))
+                .toList();
+        List<Clock> known = new ArrayList<>(all.subList(0, Math.min(1, all.size())));
+        known.forEach(each -> each.skew = Skew.REFERENCE);
+        BiFunction<Clock, Clock, @Nullable Skew> byIds =
+                (base, own) -> own.ids.against(base.ids, Math.max(base.stepMillis, own.stepMillis));
+        SharedEvents events = new SharedEvents(skewMillisMax);
+        // Ids are the better evidence, also through a third source.
+        for (int withIds = 0, withEvents = 0; withEvents < known.size(); ) {
+            if (withIds < known.size()) {
+                link(known.get(withIds++), all, known, byIds, progress);
+            } else {
+                link(known.get(withEvents++), all, known, (base, own) -> byEvents(events, base, own), progress);
+            }
+        }
+        return all;
+    }
+
+    private void link(
+            Clock base,
+            List<Clock> all,
+            List<Clock> known,
+            BiFunction<Clock, Clock, @Nullable Skew> method,
+            Progress progress) {
+        for (Clock each : all) {
+            if (!known.contains(each) && !progress.goesOn(1)) {
+                limits.add("The time ended before all clocks were compared.");
+            } else if (!known.contains(each)) {
+                Skew skew = method.apply(base, each);
+                if (skew != null) {
+                    each.skew = skew.through(base.skew, base.origin.source());
+                    known.add(each);
+                }
+            }
+        }
+    }
+
+    private static @Nullable Skew byEvents(SharedEvents events, Clock base, Clock own) {
+        long step = Math.max(base.stepMillis, own.stepMillis);
+        Skew skew = byEvents(events, base.problems, own.problems, step);
+        return skew != null ? skew : byEvents(events, base.all, own.all, step);
+    }
+
+    private static @Nullable Skew byEvents(SharedEvents events, Moments base, Moments own, long stepMillis) {
+        return events.against(
+                base.sorted(), own.sorted(), Math.max(stepMillis, Math.max(base.stepMillis(), own.stepMillis())));
+    }
+}
