@@ -18,6 +18,9 @@ final class Baseline {
     /** Counts may always vary by this share. */
     private static final double SPREAD_MIN = 0.1;
 
+    private static final double CLUMP_MAX = 10;
+    private static final double GOLDEN = 0.618034;
+
     final double[] counts;
     final double[] expected;
     /** The first and the last window that the baseline is taken from. */
@@ -105,20 +108,21 @@ final class Baseline {
         int[] busy = IntStream.rangeClosed(first, last)
                 .filter(window -> expected[window] >= 1)
                 .toArray();
+        // An even spread between the whole numbers keeps the median of small counts from jumping.
         double seen = Robust.spread(
                 Arrays.stream(busy)
-                        .mapToDouble(window -> ratio(counts[window], expected[window]))
+                        .mapToDouble(window -> ratio(counts[window] + window * GOLDEN % 1 - 0.5, expected[window]))
                         .toArray(),
                 0);
         double chance = Robust.median(Arrays.stream(busy)
-                .mapToDouble(window -> 0.5 / (expected[window] + 1))
+                .mapToDouble(window -> 1 / (expected[window] + 0.5))
                 .toArray());
-        return Math.sqrt(Math.max(SPREAD_MIN * SPREAD_MIN, seen * seen - chance))
-                * (1 + 3 / Math.sqrt(busy.length + 1.0));
+        double error = 1 + 2 / Math.sqrt(busy.length + 1.0);
+        return Math.sqrt(Math.max(SPREAD_MIN * SPREAD_MIN, seen * seen - chance * error)) * error;
     }
 
     private static double ratio(double count, double mean) {
-        return Math.log((count + 0.5) / (mean + 0.5));
+        return Math.log(Math.max(0.25, count + 0.5) / (mean + 0.5));
     }
 
     /** How far a count is above its mean, in standard deviations of chance and of the usual variation together. */
@@ -149,6 +153,11 @@ final class Baseline {
     double[] seasonalCounts(int window) {
         long season = period == 0 && perDay > 1 ? perDay : 7 * perDay;
         return period == season ? new double[0] : peers(window, season, 0, 0, counts.length - 1);
+    }
+
+    /** About how many records come together, as those of one request do. */
+    double clump() {
+        return Math.min(CLUMP_MAX, 1 + Robust.median(Arrays.copyOfRange(expected, first, last + 1)) * spread * spread);
     }
 
     String describe() {

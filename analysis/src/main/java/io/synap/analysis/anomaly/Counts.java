@@ -21,7 +21,11 @@ final class Counts {
     private static final int PATTERNS_MAX = 100_000;
     private static final int SOURCES_MAX = 1000;
     /** The step grows only while more than so many are in use. */
-    private static final int STEPS_MIN = 1000;
+    private static final int STEPS_MIN = 150;
+    /** The same from an hour on, because wider steps hide the rhythm of a day. */
+    private static final int HOURS_MIN = 1000;
+
+    private static final long HOUR_MILLIS = 3_600_000;
 
     final Map<String, Series> patterns = new HashMap<>();
     final Map<String, Series> sources = new HashMap<>();
@@ -57,6 +61,7 @@ final class Counts {
                     ? new Series(record.patternId(), Words.cut(record.stored().template()))
                     : new Series(summary.id(), summary.template());
             pattern.source = source;
+            pattern.cells = summary != null && summary.count() < Rates.RECORDS_MIN ? null : pattern.cells;
             patterns.put(pattern.id, pattern);
         }
         Level level = Levels.of(record);
@@ -102,7 +107,9 @@ final class Counts {
     }
 
     private void shrink() {
-        while (cells > CELLS_MAX * 3 / 4 && total.size() > STEPS_MIN && stepMillis < Windows.DAY_MILLIS) {
+        while (cells > CELLS_MAX * 3 / 4
+                && total.size() > (stepMillis < HOUR_MILLIS ? STEPS_MIN : HOURS_MIN)
+                && stepMillis < Windows.DAY_MILLIS) {
             long wider = Windows.WIDTHS_MILLIS.get(Windows.WIDTHS_MILLIS.indexOf(stepMillis) + 1);
             cells = 0;
             widen(total, wider / stepMillis);
@@ -110,7 +117,10 @@ final class Counts {
             stepMillis = wider;
         }
         List<Series> rarestFirst = counted()
-                .sorted(Comparator.comparingLong(each -> each.all.count))
+                .sorted(Comparator.comparing((Series each) -> !each.isPattern())
+                        .thenComparing(Series::isError)
+                        .thenComparingLong(each ->
+                                known.find(each.id).map(PatternSummary::count).orElse(each.all.count)))
                 .toList();
         for (Series each : rarestFirst) {
             if (cells > CELLS_MAX * 3 / 4 && each.cells != null) {

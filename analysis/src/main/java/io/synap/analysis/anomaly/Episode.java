@@ -1,6 +1,7 @@
 package io.synap.analysis.anomaly;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntToDoubleFunction;
 
@@ -31,12 +32,15 @@ record Episode(int first, int last, int peak) {
 
     /** The size that an episode must have to stand out from the others; 0 if they are no habit. */
     static double habit(List<Episode> all, IntToDoubleFunction size, double deviations) {
-        if (all.size() < HABIT) {
+        return habit(
+                all.stream().mapToDouble(each -> size.applyAsDouble(each.peak)).toArray(), deviations);
+    }
+
+    static double habit(double[] peaks, double deviations) {
+        if (peaks.length < HABIT) {
             return 0;
         }
-        double[] sizes = all.stream()
-                .mapToDouble(each -> Math.log(size.applyAsDouble(each.peak)))
-                .toArray();
+        double[] sizes = Arrays.stream(peaks).map(Math::log).toArray();
         double median = Robust.median(sizes);
         return Math.exp(median + Math.max(Math.log(FACTOR_MIN), deviations * Robust.spread(sizes, median)));
     }

@@ -19,6 +19,9 @@ final class NewPatterns {
 
     private static final int RECORDS_MIN = 30;
 
+    /** The wait for the first record of a pattern is at most so many of its later pauses. */
+    private static final int LATE_PAUSES = 6;
+
     private NewPatterns() {}
 
     static List<Finding> findings(Counts counts, KnownPatterns known, Anomalies.Options options, long widthMillis) {
@@ -30,8 +33,8 @@ final class NewPatterns {
                         .thenComparing(each -> each.id))
                 .toList();
         long records = steps.stream().mapToLong(each -> each.count).sum();
-        double learnt = Math.max(
-                RECORDS_MIN, options.fromMillis() > steps.getFirst().firstMillis ? 0 : LEARNT * (double) records);
+        boolean hasRange = options.fromMillis() > steps.getFirst().firstMillis;
+        double learnt = Math.max(RECORDS_MIN, hasRange ? 0 : LEARNT * (double) records);
         // How many records came before the step in which each pattern appeared.
         long[] before = new long[patterns.size()];
         List<Finding> found = new ArrayList<>();
@@ -53,7 +56,15 @@ final class NewPatterns {
                     known.find(pattern.id).map(PatternSummary::firstSeenMs).orElse(Long.MAX_VALUE);
             double interval = (double) passed / 2 / (Math.max(0, earlier - half) + 1);
             double threshold = threshold(pattern.level, options.sensitivity());
-            if ((double) passed >= learnt && interval >= threshold && seenMillis >= pattern.all.firstMillis) {
+            // A rare pattern that recurs can start late by chance.
+            boolean isRare = !hasRange
+                    && passed < records / 3
+                    && pattern.all.count > 2
+                    && pattern.all.count * passed < LATE_PAUSES * (records - passed);
+            if ((double) passed >= learnt
+                    && !isRare
+                    && interval >= threshold
+                    && seenMillis >= pattern.all.firstMillis) {
                 found.add(finding(pattern, firstRun(pattern, widthMillis), passed, interval, options.sensitivity()));
             }
         }

@@ -2,6 +2,7 @@ package io.synap.analysis.anomaly;
 
 import io.synap.analysis.anomaly.Finding.Kind;
 import io.synap.analysis.anomaly.Series.Measure;
+import io.synap.analysis.parse.Level;
 import io.synap.analysis.records.Selection.Progress;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,13 +10,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Finds changes of frequency, silences and unusual mixes in the counts over time. Confined to one thread. */
 final class Rates {
     private static final int SERIES_MAX = 1000;
-    private static final int RECORDS_MIN = 4;
+    static final int RECORDS_MIN = 4;
     private static final int WINDOWS_MIN = 8;
     /** A silence is so many times longer than the usual pauses. */
     private static final double PAUSE_FACTOR = 3;
@@ -74,12 +76,36 @@ final class Rates {
                 mix.add(series, cells, baseline);
             }
         }
-        List<Finding> all = new ArrayList<>(Incidents.withoutRepeats(found));
+        List<Finding> all = new ArrayList<>(withoutUsualBursts(Incidents.withoutRepeats(found)));
         mix.findings(sensitivity).stream()
                 .filter(each -> Stream.concat(found.stream(), known.stream())
                         .noneMatch(other -> other.patternId() != null && other.overlaps(each.fromMs(), each.toMs())))
                 .forEach(all::add);
         return all;
+    }
+
+    /** Where the patterns without problems often come in bursts, such a burst must stand out from the others. */
+    private List<Finding> withoutUsualBursts(List<Finding> found) {
+        double[] peaks = found.stream()
+                .filter(Rates::isHarmlessBurst)
+                .collect(Collectors.toMap(Finding::fromMs, Finding::observed, Math::max))
+                .values()
+                .stream()
+                .mapToDouble(each -> each)
+                .toArray();
+        double habit = Episode.habit(peaks, deviations / 2);
+        return found.stream()
+                .filter(each -> !isHarmlessBurst(each) || each.observed() >= habit)
+                .toList();
+    }
+
+    private static boolean isHarmlessBurst(Finding finding) {
+        Level level = Level.of(finding.level());
+        return finding.kind() == Kind.FREQUENCY
+                && finding.patternId() != null
+                && finding.expected() < 1
+                && level != Level.UNKNOWN
+                && level.compareTo(Level.WARN) < 0;
     }
 
     /** @param sign 1 for rises, -1 for drops */
@@ -144,15 +170,16 @@ final class Rates {
         for (int i = 0; i < active.length; i++) {
             int next = i + 1 < active.length ? active[i + 1] : hasEnded ? 0 : cells.length - 1;
             for (int window = active[i] + 1; window < next; window++) {
-                boolean isUsual = Arrays.stream(baseline.seasonalCounts(window)).anyMatch(peer -> peer == 0);
-                missed[i] += isUsual || (series.isPattern() && around[window] == 0) ? 0 : baseline.expected[window];
+                double usual =
+                        Arrays.stream(baseline.seasonalCounts(window)).reduce(baseline.expected[window], Math::min);
+                missed[i] += series.isPattern() && around[window] == 0 ? 0 : usual;
             }
         }
         double[] sorted = missed.clone();
         Arrays.sort(sorted);
         // The longest pauses can be silences themselves.
         double pause = sorted[sorted.length - (active.length < 50 ? 2 : 3)];
-        double threshold = Math.max(deviations * deviations * 0.75, PAUSE_FACTOR * pause);
+        double threshold = Math.max(deviations * deviations * 0.75 * baseline.clump(), PAUSE_FACTOR * pause);
         for (int i = WINDOWS_MIN - 1; i < active.length; i++) {
             Cell before = cells[active[i]];
             long end = i + 1 < active.length ? cells[active[i + 1]].firstMillis : windows.endMillis();

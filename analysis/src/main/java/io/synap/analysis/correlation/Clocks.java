@@ -131,12 +131,7 @@ final class Clocks {
 
     private static @Nullable Skew byEvents(SharedEvents events, Clock base, Clock own) {
         long step = Math.max(base.stepMillis, own.stepMillis);
-        Skew skew = byEvents(events, base.problems, own.problems, step);
-        return skew != null ? skew : byEvents(events, base.all, own.all, step);
-    }
-
-    private static @Nullable Skew byEvents(SharedEvents events, Moments base, Moments own, long stepMillis) {
-        return events.against(
-                base.sorted(), own.sorted(), Math.max(stepMillis, Math.max(base.stepMillis(), own.stepMillis())));
+        Skew skew = events.against(base.problems.sorted(), own.problems.sorted(), step);
+        return skew != null ? skew : events.against(base.all.sorted(), own.all.sorted(), step);
     }
 }

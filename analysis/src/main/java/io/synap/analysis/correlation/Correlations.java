@@ -61,6 +61,9 @@ public final class Correlations {
 
     private static final long LAG_MILLIS_MIN = 10;
 
+    /** A false pair misleads more than a false anomaly, so it needs twenty times the odds. */
+    private static final double CAUTION = Math.log(20);
+
     private record Key(String project, String id) {}
 
     private static final class Tally {
@@ -125,6 +128,7 @@ public final class Correlations {
                     .orElseThrow();
             places -= largest.places() / 2;
             largest.halve();
+            limits.add("Of the busiest, only the latest records were compared.");
         }
     }
 
@@ -178,7 +182,7 @@ public final class Correlations {
                 startMillis,
                 endMillis,
                 options.supportMin(),
-                options.sensitivity().logOdds((double) LAGS * compared.size() * compared.size()));
+                options.sensitivity().logOdds((double) LAGS * compared.size() * compared.size()) + CAUTION);
         Map<Set<Key>, Correlation> best = new HashMap<>();
         long lag = options.lagMillis();
         for (int i = 0; i < LAGS && (i == 0 || lag >= LAG_MILLIS_MIN); i++, lag = Math.ceilDiv(lag, 8)) {
@@ -194,23 +198,16 @@ public final class Correlations {
 
     private void compare(
             List<Tally> all, long lagMillis, Pairs pairs, Map<Set<Key>, Correlation> best, Progress progress) {
-        List<Tally> exact = all.stream()
-                .filter(each -> each.moments.stepMillis() <= Math.max(1, lagMillis / 4))
-                .toList();
-        if (exact.size() < all.size()) {
-            limits.add("The busiest were not compared at short lags; choose a shorter range.");
-        }
-        List<Track> tracks = exact.stream()
-                .map(each -> new Track(each.moments.sorted(), lagMillis))
-                .toList();
-        for (int i = 0; i < exact.size(); i++) {
-            for (int j = 0; j < exact.size(); j++) {
+        List<Track> tracks =
+                all.stream().map(each -> new Track(each.moments, lagMillis)).toList();
+        for (int i = 0; i < all.size(); i++) {
+            for (int j = 0; j < all.size(); j++) {
                 if (!progress.goesOn(1)) {
                     limits.add("The time ended before all pairs were compared.");
                     return;
                 }
-                Tally one = exact.get(i);
-                Tally other = exact.get(j);
+                Tally one = all.get(i);
+                Tally other = all.get(j);
                 Correlation found = i != j && isWanted(one, other)
                         ? pairs.test(party(one), tracks.get(i), party(other), tracks.get(j))
                         : null;

@@ -3,14 +3,17 @@ package io.synap.analysis.correlation;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
-/** Times in milliseconds. Of those in one step it keeps the first; the step grows when there are too many. Confined to one thread. */
+/** Times in milliseconds. When there are too many, it keeps the latest. Confined to one thread. */
 final class Moments {
     private long[] times = new long[2];
     private int size;
-    private long stepMillis = 1;
+    private long sinceMillis = Long.MIN_VALUE;
 
     /** Returns by how many places it has grown. */
     int add(long millis) {
+        if (millis < sinceMillis) {
+            return 0;
+        }
         int places = times.length;
         if (size == places) {
             compact();
@@ -24,24 +27,26 @@ final class Moments {
         return times.length;
     }
 
-    long stepMillis() {
-        return stepMillis;
+    /** It has all times from this one on. */
+    long sinceMillis() {
+        return sinceMillis;
     }
 
     /** Frees half of its places. */
     void halve() {
         int places = Math.max(2, times.length / 2);
-        for (compact(); size > places * 3 / 4 + 1; compact()) {
-            stepMillis *= 2;
-        }
-        times = Arrays.copyOf(times, places);
+        compact();
+        int dropped = Math.max(0, size - places * 3 / 4);
+        sinceMillis = dropped == 0 ? sinceMillis : times[dropped - 1] + 1;
+        times = Arrays.copyOfRange(times, dropped, dropped + places);
+        size -= dropped;
     }
 
     private void compact() {
         Arrays.sort(times, 0, size);
         int kept = 0;
         for (int i = 0; i < size; i++) {
-            if (kept == 0 || Math.floorDiv(times[i], stepMillis) != Math.floorDiv(times[kept - 1], stepMillis)) {
+            if (kept == 0 || times[i] != times[kept - 1]) {
                 times[kept++] = times[i];
             }
         }
@@ -68,11 +73,11 @@ final class Moments {
                 .toArray();
     }
 
-    /** At most so many, evenly spread. */
-    static long[] sample(long[] times, int max) {
-        int count = Math.min(times.length, max);
-        return IntStream.range(0, count)
-                .mapToLong(i -> times[(int) ((long) i * times.length / count)])
-                .toArray();
+    /** At most so many of the times from an index on, evenly spread. */
+    static long[] sample(long[] times, int from, int max) {
+        long length = (long) times.length - from;
+        long[] sample = new long[(int) Math.min(length, max)];
+        Arrays.setAll(sample, i -> times[from + (int) (i * length / sample.length)]);
+        return sample;
     }
 }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param logOdds the evidence that a pair needs
  */
 record Pairs(long startMillis, long endMillis, int supportMin, double logOdds) {
+    private static final int SAMPLE_MAX = 200;
     private static final double LIFT_MIN = 2;
     /** The share of the cases with one order that makes it the likely one. */
     private static final double LEADS = 0.75;
@@ -22,31 +23,34 @@ record Pairs(long startMillis, long endMillis, int supportMin, double logOdds) {
         if (one.onsets.length < supportMin || other.times.length < supportMin || !isPromising(one, other)) {
             return null;
         }
-        long[] followed = followed(one.onsets, other);
-        double around = expected(one.onsets, other);
+        long[] onsets = one.onsets(other.sinceMillis, Integer.MAX_VALUE);
+        long[] followed = followed(onsets, other);
+        double around = expected(onsets, other);
         // A burst of the second after several episodes of the first is one case.
         long cases = Arrays.stream(followed)
                 .map(each -> each + other.delay(each))
                 .distinct()
                 .count();
         if (cases < supportMin
-                || evidence(followed.length, around, one.onsets.length) < logOdds
+                || evidence(followed.length, around, onsets.length) < logOdds
                 || (one.isTimer() && other.isTimer())) {
             return null;
         }
+        around = Math.max(
+                around, Arrays.stream(onsets).mapToDouble(other::chanceBeside).sum());
         double expected = Math.max(
                 around,
-                Arrays.stream(one.onsets)
+                Arrays.stream(onsets)
                         .mapToDouble(each -> other.chanceOnOtherDays(each, startMillis, endMillis))
                         .sum());
-        double score = evidence(followed.length, expected, one.onsets.length) / logOdds;
+        double score = evidence(followed.length, expected, onsets.length) / logOdds;
         if (score < 1 || followed.length < LIFT_MIN * expected) {
             return null;
         }
         long lag = Math.round(Robust.median(Arrays.stream(followed)
                 .mapToDouble(each -> (double) other.delay(each))
                 .toArray()));
-        long earlier = Arrays.stream(one.onsets)
+        long earlier = Arrays.stream(onsets)
                 .filter(each -> other.age(each) <= Math.min(other.lagMillis, other.delay(each)))
                 .count();
         long later = Arrays.stream(followed)
@@ -59,8 +63,8 @@ record Pairs(long startMillis, long endMillis, int supportMin, double logOdds) {
                 first,
                 second,
                 followed.length,
-                one.onsets.length,
-                Robust.round((double) followed.length / one.onsets.length),
+                onsets.length,
+                Robust.round((double) followed.length / onsets.length),
                 Robust.round(expected),
                 Robust.round(followed.length / expected),
                 lag,
@@ -68,22 +72,24 @@ record Pairs(long startMillis, long endMillis, int supportMin, double logOdds) {
                 leads ? "first_leads" : "unclear",
                 Robust.round(score),
                 followed[followed.length - 1],
-                followed.length + " of " + one.onsets.length
+                followed.length + " of " + onsets.length
                         + " episodes of the first were followed by the second within "
                         + Words.duration((double) other.lagMillis) + ", typically after " + Words.duration((double) lag)
                         + "; the rate of the second around those times would give " + Words.number(expected) + ".");
     }
 
+    /** A sample rules out most pairs. */
     private boolean isPromising(Track one, Track other) {
-        if (one.sample.length < one.onsets.length && other.onsets.length < one.onsets.length / 10) {
+        if (one.onsets.length > SAMPLE_MAX && other.onsets.length < one.onsets.length / 10) {
             // A sample of the first would miss a second that is much rarer.
-            return Arrays.stream(other.sample)
+            return Arrays.stream(other.onsets(one.sinceMillis, SAMPLE_MAX))
                             .filter(each -> one.age(each) <= one.lagMillis)
                             .count()
                     >= Math.min(supportMin, 3);
         }
-        int hits = followed(one.sample, other).length;
-        return hits >= Math.min(supportMin, 3) && hits >= 1.5 * expected(one.sample, other);
+        long[] sample = one.onsets(other.sinceMillis, SAMPLE_MAX);
+        int hits = followed(sample, other).length;
+        return hits >= Math.min(supportMin, 3) && hits >= 1.5 * expected(sample, other);
     }
 
     private static long[] followed(long[] onsets, Track other) {

@@ -69,7 +69,7 @@ final class SharedEvents {
                 .map(each -> Moments.indexFrom(own, each + reach) - Moments.indexFrom(own, each - reach))
                 .sum();
         long[] used = Moments.sample(
-                base, (int) Math.min(base.length, (long) base.length * DIFFERENCES_MAX / Math.max(1, all)));
+                base, 0, (int) Math.min(base.length, (long) base.length * DIFFERENCES_MAX / Math.max(1, all)));
         LongStream differences = Arrays.stream(used)
                 .flatMap(each -> Arrays.stream(
                                 own, Moments.indexFrom(own, each - reach), Moments.indexFrom(own, each + reach))

@@ -13,27 +13,32 @@ final class Track {
 
     private static final long REACH_MILLIS_MAX = 1_800_000;
     private static final int REACH_MIN = 6;
-    private static final int SAMPLE_MAX = 200;
 
     final long[] times;
     final long lagMillis;
     /** The starts of its episodes. */
     final long[] onsets;
-    /** Enough of them to rule out most pairs. */
-    final long[] sample;
+    /** It has all times from this one on. */
+    final long sinceMillis;
 
     /** For each time: for how long before it the next record was at most a lag away. */
     private final long[] covered;
 
-    Track(long[] times, long lagMillis) {
-        this.times = times;
+    Track(Moments moments, long lagMillis) {
+        times = moments.sorted();
+        sinceMillis = moments.sinceMillis();
         this.lagMillis = lagMillis;
         onsets = Moments.onsets(times, lagMillis);
-        sample = Moments.sample(onsets, SAMPLE_MAX);
+
         covered = new long[times.length];
         for (int i = 0; i < times.length; i++) {
             covered[i] = i == 0 ? lagMillis : covered[i - 1] + Math.min(lagMillis, times[i] - times[i - 1]);
         }
+    }
+
+    /** At most so many of its onsets from a time on. */
+    long[] onsets(long fromMillis, int max) {
+        return Moments.sample(onsets, Moments.indexFrom(onsets, fromMillis), max);
     }
 
     /** How long after this time the next record is; more than the lag if there is none. */
@@ -51,9 +56,16 @@ final class Track {
     /** The chance that a record follows within the lag, from the rate around this time. So a shared rhythm counts as chance. */
     double chanceAround(long millis, long startMillis, long endMillis) {
         long reach = Math.max(REACH_MIN * lagMillis, Math.min(REACH * lagMillis, REACH_MILLIS_MAX));
-        long from = Math.max(millis - reach, startMillis - lagMillis);
+        long from = Math.max(millis - reach, Math.max(startMillis, sinceMillis) - lagMillis);
         long to = Math.min(millis + reach, endMillis);
         return (double) (coveredBefore(to) - coveredBefore(from)) / (double) (to - from);
+    }
+
+    /** The same from the few lags on each side, without the time itself. So a shared burst counts as chance. */
+    double chanceBeside(long millis) {
+        long before = coveredBefore(millis - 2 * lagMillis) - coveredBefore(millis - REACH_MIN * lagMillis);
+        long after = coveredBefore(millis + REACH_MIN * lagMillis) - coveredBefore(millis + 2 * lagMillis);
+        return (double) (before + after) / (double) (2 * (REACH_MIN - 2) * lagMillis);
     }
 
     private long coveredBefore(long millis) {
@@ -66,10 +78,12 @@ final class Track {
 
     /** The same from the same time on other days, which knows what runs by the clock. */
     double chanceOnOtherDays(long millis, long startMillis, long endMillis) {
-        long slack = Math.max(lagMillis, 1000);
+
         return IntStream.rangeClosed(-DAYS_REACH, DAYS_REACH)
                 .mapToLong(days -> millis + days * DAY_MILLIS)
-                .filter(other -> other != millis && other >= startMillis - slack && other <= endMillis)
+                .filter(other -> other != millis
+                        && other >= Math.max(startMillis, sinceMillis) - lagMillis
+                        && other <= endMillis)
                 .mapToDouble(other -> delay(other) <= lagMillis ? 1 : 0)
                 .average()
                 .orElse(0);

@@ -25,7 +25,7 @@ final class ApiClient implements AutoCloseable {
                     + " .(count|entries.(duration_micros|addr))",
             ".*/(auth/login|auth/tokens) .token|.*/auth/keys .key.key",
             ".*/(channels|pubsub|stream)\\b.* .(message_id|count|metadata.total|generation)",
-            ".*/projects/.* .(took|backlog.*|records.*|sources.*)|.*/logs .data.source",
+            ".*/projects/.* .(took|backlog.*|records.*|sources.*)|.*/logs .data.source|.*/multi-log .entries.record_id",
             ".*/analyses.* .(performance|metadata.kept).*",
             ".*/(replication|cluster) .(history|operations|port|primary.\\w+_(port|bytes)|term|feature_level)"));
 

@@ -122,6 +122,19 @@ class LogPermissionTest {
     }
 
     @Test
+    void aComparisonNeedsEachOfItsProjects() {
+        for (String project : List.of("secret", "absent")) {
+            for (String route : List.of("correlations", "multi-log")) {
+                assertThat(ask(mine, "POST /api/v1/projects/mine/" + route, "{\"projects\":[\"" + project + "\"]}"))
+                        .startsWith("403")
+                        .contains("on logs:" + project);
+            }
+            assertThat(ask(mine, "GET /api/v1/projects/mine/error-correlations?projects=" + project, ""))
+                    .startsWith("403");
+        }
+    }
+
+    @Test
     void listsLeaveOutOtherProjects() {
         Eventually.until(() -> {
             String all = ask(everything, "GET /api/v1/logs", "");

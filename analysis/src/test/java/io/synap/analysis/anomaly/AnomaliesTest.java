@@ -1,0 +1,335 @@
+package io.synap.analysis.anomaly;
+
+import static io.synap.analysis.anomaly.MadeLog.DAY;
+import static io.synap.analysis.anomaly.MadeLog.HOUR;
+import static io.synap.analysis.anomaly.MadeLog.MINUTE;
+import static io.synap.analysis.anomaly.MadeLog.START;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.analysis.anomaly.Finding.Kind;
+import io.synap.analysis.records.RecordQuery.Found;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+class AnomaliesTest {
+    private final MadeLog log = new MadeLog(7);
+
+    private static Anomalies.Result result(MadeLog log, Anomalies.Options options) {
+        Anomalies anomalies = new Anomalies(MadeLog.UNKNOWN, options);
+        log.records.forEach(anomalies::add);
+        return anomalies.result();
+    }
+
+    private List<Finding> findings() {
+        return result(log, Anomalies.Options.DEFAULT).findings();
+    }
+
+    private Finding theOnly(Kind kind, long millis) {
+        List<Finding> found = findings();
+        assertThat(found).extracting(Finding::kind).as("%s", found).containsExactly(kind);
+        Finding finding = found.getFirst();
+        assertThat(START + millis).as("%s", finding).isBetween(finding.fromMs(), finding.toMs());
+        assertThat(finding.score()).isGreaterThanOrEqualTo(1);
+        assertThat(finding.explanation()).contains(Words.number(finding.threshold()));
+        assertThat(log.records).anyMatch(each -> each.id().equals(finding.recordId()));
+        return finding;
+    }
+
+    private void remove(String template, long from, long to) {
+        log.records.removeIf(each -> each.patternId().startsWith(template)
+                && each.timeMillis() >= START + from
+                && each.timeMillis() < START + to);
+    }
+
+    private static Map<String, Consumer<MadeLog>> usualLogs() {
+        Map<String, Consumer<MadeLog>> all = new LinkedHashMap<>();
+        all.put("steady", log -> log.usual(6 * HOUR, 2000, time -> 1));
+        all.put("sparse", log -> log.usual(2 * DAY, 5, time -> 1));
+        all.put("noisy", log -> {
+            double[] loads = log.random
+                    .doubles(100)
+                    .map(each -> Math.exp(0.4 * log.random.nextGaussian()) / 4)
+                    .toArray();
+            log.usual(8 * HOUR, 6000, time -> loads[(int) (time / (5 * MINUTE))]);
+        });
+        all.put("a wave, 2 days", log -> log.usual(2 * DAY, 400, MadeLog::wave));
+        all.put("a wave, 7 days", log -> log.usual(7 * DAY, 150, MadeLog::wave));
+        all.put("office hours, 2 days", log -> log.usual(2 * DAY, 400, MadeLog::officeHours));
+        all.put("office hours, 5 days", log -> log.usual(5 * DAY, 200, MadeLog::officeHours));
+        all.put("closed at night", log -> log.usual(5 * DAY, 200, time -> Math.floor(MadeLog.officeHours(time))));
+        all.put(
+                "quiet weekends",
+                log -> log.usual(28 * DAY, 60, time -> time / DAY % 7 < 5 ? MadeLog.officeHours(time) : 0.1));
+        all.put("an hourly job", log -> {
+            log.usual(DAY, 200, time -> 1);
+            for (long start = 0; start < DAY; start += HOUR) {
+                log.stream("job", start, start + MINUTE, 3000, time -> 1);
+            }
+        });
+        all.put(
+                "long tails",
+                log -> log.at(0, 6 * HOUR, 500, time -> 1, time -> {
+                    log.add(time, "took <*>", Math.round(50 * Math.exp(log.random.nextGaussian())) + " ms");
+                    log.add(
+                            time,
+                            "sent <*> bytes",
+                            Long.toString(Math.round(100 / Math.pow(log.random.nextDouble(), 0.7))));
+                    log.add(time, "status <*>", log.random.nextInt(50) == 0 ? "404" : "200");
+                }));
+        all.put("sessions", log -> orders(log, 2000));
+        return all;
+    }
+
+    /** Each is received, maybe checked, paid by card or by cash, and shipped. */
+    private static void orders(MadeLog log, int count) {
+        for (int i = 0; i < count; i++) {
+            long time = log.random.nextLong(6 * HOUR);
+            log.trace = "order" + i;
+            log.add(time, "received");
+            for (int checks = log.random.nextInt(3); checks > 0; checks--) {
+                log.add(time + checks, "checked");
+            }
+            log.add(time + 100, log.random.nextBoolean() ? "card" : "cash");
+            log.add(time + 900, "shipped");
+        }
+    }
+
+    @Test
+    void usualLogsHaveAlmostNoFindings() {
+        usualLogs().forEach((name, maker) -> {
+            List<Finding> found = MadeLog.seeds()
+                    .mapToObj(MadeLog::new)
+                    .flatMap(made -> {
+                        maker.accept(made);
+                        return result(made, Anomalies.Options.DEFAULT).findings().stream();
+                    })
+                    .toList();
+            long logs = MadeLog.seeds().count();
+            System.out.printf(
+                    "false anomalies, %s: %d in %d logs with the seeds from 1 on%n", name, found.size(), logs);
+            // In a sparse log, the first record of a rare error can come late.
+            assertThat(found).as(name).hasSizeLessThanOrEqualTo((int) logs / (name.equals("sparse") ? 2 : 10));
+        });
+    }
+
+    @Test
+    void aPatternThatAppearsLateIsNew() {
+        Found first = log.usual(6 * HOUR, 500, time -> 1).add(5 * HOUR, "failed to open");
+
+        assertThat(theOnly(Kind.NEW_PATTERN, 5 * HOUR).recordId()).isEqualTo(first.id());
+    }
+
+    @Test
+    void patternsThatAppearTogetherAreOneFinding() {
+        log.usual(6 * HOUR, 500, time -> 1);
+        for (int i = 0; i < 20; i++) {
+            log.add(5 * HOUR + i, "starting " + i);
+        }
+
+        assertThat(theOnly(Kind.NEW_PATTERN, 5 * HOUR).relatedPatternIds()).hasSize(19);
+    }
+
+    @Test
+    void aBurstOfOnePatternBelongsToIt() {
+        log.usual(6 * HOUR, 1000, time -> 1).stream("failed app3", 4 * HOUR, 4 * HOUR + 3 * MINUTE, 3000, time -> 1);
+
+        Finding finding = theOnly(Kind.FREQUENCY, 4 * HOUR + MINUTE);
+        assertThat(finding.patternId()).isEqualTo("failed app3");
+        assertThat(finding.threshold()).isStrictlyBetween(finding.expected(), finding.observed());
+    }
+
+    @Test
+    void aRiseOfAllPatternsBelongsToTheSource() {
+        for (int i = 0; i < 6; i++) {
+            log.stream("step " + i, 0, 6 * HOUR, 2000, time -> time / (10 * MINUTE) == 20 ? 1 : 0.15);
+        }
+
+        assertThat(theOnly(Kind.FREQUENCY, 205 * MINUTE).patternId()).isNull();
+    }
+
+    @Test
+    void aSmallRiseThatLastsIsFound() {
+        log.usual(6 * HOUR, 1000, time -> 1).stream("failed app3", 5 * HOUR, 6 * HOUR, 240, time -> 1);
+
+        assertThat(findings())
+                .isNotEmpty()
+                .allMatch(each -> "failed app3".equals(each.patternId()) && each.fromMs() >= START + 5 * HOUR);
+    }
+
+    @Test
+    void aDropIsFound() {
+        log.stream("step", 0, 6 * HOUR, 6000, time -> time / (10 * MINUTE) == 20 ? 0.1 : 1);
+
+        Finding finding = theOnly(Kind.FREQUENCY, 205 * MINUTE);
+        assertThat(finding.threshold()).isStrictlyBetween(finding.observed(), finding.expected());
+    }
+
+    @Test
+    void theRateOfTheDayIsUnusualAtNight() {
+        log.stream("step", 0, 6 * DAY, 200, time -> time / HOUR == 4 * 24 + 2 ? 1 : MadeLog.officeHours(time));
+
+        assertThat(theOnly(Kind.FREQUENCY, 4 * DAY + 150 * MINUTE).explanation())
+                .contains("time of day");
+    }
+
+    @Test
+    void theRateOfAMondayIsUnusualOnASunday() {
+        log.stream("step", 0, 35 * DAY, 60, time -> time / DAY % 7 < 5 || time / (6 * HOUR) == 27 * 4 + 2 ? 1 : 0.05);
+
+        assertThat(theOnly(Kind.FREQUENCY, 27 * DAY + 15 * HOUR).explanation()).contains("time of the week");
+    }
+
+    @Test
+    void daysFollowTheClocksOfTheZone() {
+        // New York's clocks go forward on the seventh day.
+        log.stream(
+                "step",
+                0,
+                9 * DAY,
+                150,
+                time -> MadeLog.officeHours(time + (time < 6 * DAY + 7 * HOUR ? 19 : 20) * HOUR));
+
+        assertThat(result(log, Anomalies.Options.of(Sensitivity.MEDIUM, ZoneId.of("America/New_York")))
+                        .findings())
+                .isEmpty();
+    }
+
+    @Test
+    void aPatternFallsSilent() {
+        log.usual(6 * HOUR, 1000, time -> 1);
+        remove("step app2", 5 * HOUR, 6 * HOUR);
+
+        assertThat(theOnly(Kind.SILENCE, 330 * MINUTE).patternId()).isEqualTo("step app2");
+    }
+
+    @Test
+    void aSilentSourceIsOneFinding() {
+        log.usual(6 * HOUR, 1000, time -> 1).source = "db";
+        log.usual(6 * HOUR, 500, time -> time / HOUR == 3 ? 0 : 1);
+
+        assertThat(theOnly(Kind.SILENCE, 210 * MINUTE))
+                .extracting(Finding::source, Finding::patternId)
+                .containsExactly("db", null);
+    }
+
+    @Test
+    void sharesThatShiftALittleAreAnUnusualMix() {
+        for (int i = 0; i < 30; i++) {
+            double changed = i % 2 == 0 ? 1 : 0.1;
+            log.stream("step " + i, 0, 3 * HOUR, 1500, time -> time / MINUTE == 100 ? changed : 0.5);
+        }
+
+        theOnly(Kind.MIX, 100 * MINUTE + 30_000);
+    }
+
+    @Test
+    void sessionsThatBreakTheRulesOfTheOthersAreFound() {
+        orders(log, 2000);
+        Map.of(
+                        "unshipped",
+                        "received card",
+                        "paid twice",
+                        "received card cash shipped",
+                        "looping",
+                        "received cash shipped" + " checked".repeat(60))
+                .forEach((name, steps) -> {
+                    log.trace = name;
+                    List.of(steps.split(" ", -1)).forEach(step -> log.add(3 * HOUR, step));
+                });
+
+        assertThat(findings())
+                .filteredOn(each -> each.kind() == Kind.SESSION)
+                .extracting(Finding::session)
+                .containsExactlyInAnyOrder("unshipped", "paid twice", "looping");
+    }
+
+    @Test
+    void aNumberFarAboveTheOthersIsFoundInAnyUnit() {
+        log.at(
+                0,
+                6 * HOUR,
+                300,
+                time -> 1,
+                time -> log.add(time, "query took <*> in all", (20 + log.random.nextInt(60)) + " ms"));
+        Found slow = log.add(2 * HOUR, "query took <*> in all", "9 s");
+
+        assertThat(theOnly(Kind.VALUE, 2 * HOUR))
+                .extracting(Finding::observed, Finding::recordId)
+                .containsExactly(9000.0, slow.id());
+    }
+
+    @Test
+    void aRareValueAmongFewIsFound() {
+        log.at(
+                0,
+                6 * HOUR,
+                300,
+                time -> 1,
+                time -> log.add(time, "status <*>", log.random.nextBoolean() ? "200" : "304"));
+        log.add(2 * HOUR, "status <*>", "503");
+
+        assertThat(theOnly(Kind.VALUE, 2 * HOUR).explanation()).contains("\"503\"");
+    }
+
+    @Test
+    void aHigherSensitivityFindsMore() {
+        log.usual(6 * HOUR, 1000, time -> 1);
+        for (int i = 0; i < 4; i++) {
+            for (int count = 0; count < 8 + 4 * i; count++) {
+                log.add((i + 1) * HOUR + count, "failed app3");
+            }
+        }
+
+        assertThat(result(log, Anomalies.Options.of(Sensitivity.HIGH, ZoneOffset.UTC))
+                        .total())
+                .isGreaterThan(result(log, Anomalies.Options.of(Sensitivity.LOW, ZoneOffset.UTC))
+                        .total());
+    }
+
+    @Test
+    void theOrderOfTheRecordsDoesNotMatter() {
+        log.usual(6 * HOUR, 1000, time -> 1).stream("failed app3", 4 * HOUR, 4 * HOUR + MINUTE, 3000, time -> 1);
+        log.add(5 * HOUR, "failed to open");
+        List<Finding> inOrder = findings();
+        Collections.shuffle(log.records, log.random);
+
+        assertThat(findings()).hasSize(2).isEqualTo(inOrder);
+    }
+
+    @Test
+    void aWrongTimeDoesNotWidenTheWindows() {
+        log.usual(6 * HOUR, 1000, time -> 1).add(-50 * 365 * DAY, "step app0");
+
+        Anomalies.Result result = result(log, Anomalies.Options.DEFAULT);
+        assertThat(result.windowMs()).isEqualTo(MINUTE);
+        assertThat(result.limitsReached()).singleElement().asString().contains("far from all others");
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "synap.logs", matches = "measure")
+    void millionsOfRecordsWithManyPatternsFitIntoBoundedMemory() {
+        long before = MadeLog.usedBytes();
+        Anomalies anomalies = new Anomalies(MadeLog.UNKNOWN, Anomalies.Options.DEFAULT);
+        log.flood(anomalies::add);
+        long bytes = MadeLog.usedBytes() - before;
+        long start = System.nanoTime();
+        Anomalies.Result result = anomalies.result();
+
+        System.out.printf(
+                "anomalies of %d records: %d MB, %d findings in %d ms, %s%n",
+                result.records(),
+                bytes >> 20,
+                result.total(),
+                (System.nanoTime() - start) / 1_000_000,
+                result.limitsReached());
+        assertThat(bytes).isLessThan(60 << 20);
+        assertThat(result.findings()).anyMatch(each -> "failed often".equals(each.patternId()));
+    }
+}

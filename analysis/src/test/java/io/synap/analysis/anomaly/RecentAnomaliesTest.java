@@ -1,0 +1,79 @@
+package io.synap.analysis.anomaly;
+
+import static io.synap.analysis.anomaly.MadeLog.DAY;
+import static io.synap.analysis.anomaly.MadeLog.HOUR;
+import static io.synap.analysis.anomaly.MadeLog.MINUTE;
+import static io.synap.analysis.anomaly.MadeLog.START;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.analysis.pattern.Activity;
+import io.synap.analysis.pattern.PatternSummary;
+import io.synap.analysis.records.RecordQuery.Found;
+import java.time.Duration;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class RecentAnomaliesTest {
+    private final MadeLog log = new MadeLog(7);
+
+    /** The kind and the pattern of each finding in the five minutes before a time. */
+    private List<String> findings(long now) {
+        RecentAnomalies recent = new RecentAnomalies(START + now, Duration.ofMinutes(5), Sensitivity.MEDIUM);
+        log.records.stream()
+                .filter(each -> each.timeMillis() < START + now)
+                .collect(Collectors.groupingBy(Found::patternId))
+                .forEach((id, records) -> recent.add(activity(id, records)));
+        return recent.findings().stream()
+                .map(each -> each.kind().text() + " " + each.patternId())
+                .toList();
+    }
+
+    private static Activity activity(String id, List<Found> records) {
+        LongSummaryStatistics times =
+                records.stream().mapToLong(Found::timeMillis).summaryStatistics();
+        String level = records.getFirst().entry().level().text();
+        return new Activity(
+                new PatternSummary(
+                        id,
+                        id,
+                        null,
+                        times.getCount(),
+                        times.getMin(),
+                        times.getMax(),
+                        level,
+                        Map.of(),
+                        false,
+                        false,
+                        null,
+                        null),
+                records.stream()
+                        .collect(Collectors.groupingBy(each -> each.timeMillis() / MINUTE, Collectors.counting()))
+                        .entrySet()
+                        .stream()
+                        .map(each -> new Activity.Span(each.getKey() * MINUTE, MINUTE, each.getValue()))
+                        .toList());
+    }
+
+    @Test
+    void findsWhatHasChangedInTheWindowOnly() {
+        log.usual(4 * HOUR, 2000, time -> 1).stream("failed app3", 178 * MINUTE, 179 * MINUTE, 4000, time -> 1);
+        log.stream("heartbeat", 0, 170 * MINUTE, 600, time -> 1);
+        log.add(177 * MINUTE, "failed to open");
+
+        assertThat(findings(160 * MINUTE)).isEmpty();
+        assertThat(findings(180 * MINUTE))
+                .containsExactlyInAnyOrder("frequency failed app3", "new_pattern failed to open", "silence heartbeat");
+        assertThat(findings(190 * MINUTE)).containsExactly("silence heartbeat");
+    }
+
+    @Test
+    void theMorningIsUnusualOnlyOnTheFirstDay() {
+        log.stream("step", 0, 2 * DAY, 1200, MadeLog::officeHours);
+
+        assertThat(findings(8 * HOUR + 3 * MINUTE)).containsExactly("frequency step");
+        assertThat(findings(DAY + 8 * HOUR + 3 * MINUTE)).isEmpty();
+    }
+}
