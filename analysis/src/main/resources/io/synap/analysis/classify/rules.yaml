@@ -161,7 +161,8 @@ rules:
   - id: transfer
     category: infrastructure
     weight: 3
-    any: [datanode, namenode, broker, cluster, election, sock, not running, while serving, contacting, communication, communicating, not connected, address change, bad message,
+    any: [datanode, namenode, broker, cluster, election, sock, not running, while serving,
+      contacting, communication, communicating, not connected, address change, bad message,
       error reading, error writing, error sending, error receiving, failed to read, failed to write, failed to send, failed to receive,
       read error, write error, read failed, write failed, send failed, OutputStream, InputStream]
 
