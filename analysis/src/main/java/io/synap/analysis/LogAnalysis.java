@@ -15,6 +15,8 @@ import io.synap.analysis.patterncommand.PatternCommands;
 import io.synap.analysis.project.ProjectCommands;
 import io.synap.analysis.records.RecordCommands;
 import io.synap.analysis.report.AnalysisCommands;
+import io.synap.analysis.search.SavedSearches;
+import io.synap.analysis.search.SearchCommands;
 import io.synap.analysis.shipper.Shippers;
 import io.synap.analysis.source.Network;
 import io.synap.analysis.source.SourceCommands;
@@ -61,6 +63,9 @@ public final class LogAnalysis implements AutoCloseable {
         handlers.putAll(new AnomalyCommands(store, calculations).handlers());
         handlers.putAll(new CorrelationCommands(store, calculations).handlers());
         handlers.putAll(new RecordCommands(store).handlers());
+        SearchCommands searches = new SearchCommands(store, index, meaning);
+        handlers.putAll(searches.handlers());
+        handlers.putAll(new SavedSearches(store, searches).handlers());
         handlers.putAll(new LokiApi(store, index).handlers());
         analyses = new AnalysisCommands(store);
         handlers.putAll(analyses.handlers());
@@ -77,6 +82,8 @@ public final class LogAnalysis implements AutoCloseable {
         all.addAll(PatternCommands.COMMANDS);
         all.addAll(ClassCommands.COMMANDS);
         all.addAll(RecordCommands.COMMANDS);
+        all.addAll(SearchCommands.COMMANDS);
+        all.addAll(SavedSearches.COMMANDS);
         all.addAll(LokiApi.COMMANDS);
         all.addAll(AnalysisCommands.COMMANDS);
         all.addAll(BottleneckCommands.COMMANDS);

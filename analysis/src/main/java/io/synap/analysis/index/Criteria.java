@@ -107,14 +107,4 @@ public final class Criteria {
     private static long nanos(long millis, int later) {
         return (Math.clamp(millis, Long.MIN_VALUE / NANOS, Long.MAX_VALUE / NANOS - 1) + later) * NANOS;
     }
-
-    /** {@link Long#MIN_VALUE} if there is no bound. */
-    public long fromNanos() {
-        return fromNanos;
-    }
-
-    /** {@link Long#MAX_VALUE} if there is no bound. */
-    public long toNanos() {
-        return toNanos;
-    }
 }

@@ -8,7 +8,6 @@ import io.synap.analysis.store.ProjectRooms;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Consumer;
@@ -131,7 +130,9 @@ public final class Search implements AutoCloseable {
 
     private void guarded(Work work) {
         try {
-            work.run();
+            if (!isLate && !isDamaged) {
+                work.run();
+            }
         } catch (Segment.Late late) {
             isLate = true;
         } catch (IOException | InternalError unreadable) {
@@ -205,19 +206,24 @@ public final class Search implements AutoCloseable {
         return count[0];
     }
 
-    /** The earliest and the latest time, as far as the index knows; empty if nothing can be found. */
-    public Optional<long[]> span() {
-        long[] span = {Long.MAX_VALUE, Long.MIN_VALUE};
+    /** Two times, both included. It is empty if the first is later. */
+    public record Span(long firstNanos, long lastNanos) {}
+
+    /** The range of the search. Where that is open, it ends with the records that can pass. */
+    public Span span() {
+        Span span = new Span(
+                criteria.fromNanos == Long.MIN_VALUE ? outermost(false) : criteria.fromNanos,
+                criteria.toNanos == Long.MAX_VALUE ? outermost(true) : criteria.toNanos - 1);
+        return span.firstNanos() > span.lastNanos() || isLate || isDamaged ? new Span(0, -1) : span;
+    }
+
+    private long outermost(boolean newest) {
+        long[] time = {newest ? Long.MIN_VALUE : Long.MAX_VALUE};
         guarded(() -> {
-            for (boolean newestFirst : List.of(false, true)) {
-                TimeOrder.Block first = new TimeOrder(parts, newestFirst, null).next();
-                if (first != null) {
-                    span[0] = Math.min(span[0], first.hit.timeNanos());
-                    span[1] = Math.max(span[1], first.hit.timeNanos());
-                }
-            }
+            TimeOrder.Block first = new TimeOrder(parts, newest, null).next();
+            time[0] = first == null ? time[0] : first.hit.timeNanos();
         });
-        return span[0] <= span[1] ? Optional.of(span) : Optional.empty();
+        return time[0];
     }
 
     /**

@@ -23,7 +23,10 @@ final class TextQuery {
 
     /** A colon in a time, a URL, an IPv6 address or after the name of a class starts no value. */
     private static final Pattern FIELD = Pattern.compile(
-            "(?![0-9a-f]{1,4}:[0-9a-f]{0,4}:)([a-z_]+|attributes\\.[^\\s:()\"]+):(>=|<=|>|<)?(?=[^\\s/:)])");
+            "(?![0-9a-f]{1,4}:[0-9a-f]{0,4}:)([a-z_]+|attributes\\.[^\\s:()\"]+):(>=|<=|>|<)?(?!//)(?=[^\\s\\\\:)])");
+
+    /** An option such as --force, a negative number and an arrow are words. */
+    private static final Pattern NO_OPERATOR = Pattern.compile("-[->]|-(\\d+(\\.\\d+)?)?(\\s|\\)|$)");
 
     private static final Map<String, String> COMPARISONS = Map.of(">=", "gte", "<=", "lte", ">", "gt", "<", "lt");
 
@@ -101,10 +104,8 @@ final class TextQuery {
         return field(field.group(1), field.group(2), term(), start);
     }
 
-    /** An option such as --force and a negative number are words. */
     private boolean takesMinus() {
-        char next = at + 1 < text.length() ? text.charAt(at + 1) : ' ';
-        return next != '-' && !Character.isWhitespace(next) && !Character.isDigit(next) && takes('-');
+        return !NO_OPERATOR.matcher(text).region(at, text.length()).lookingAt() && takes('-');
     }
 
     private Condition phrase(Term term, int start) {

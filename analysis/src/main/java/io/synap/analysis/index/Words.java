@@ -2,9 +2,13 @@ package io.synap.analysis.index;
 
 import io.synap.analysis.parse.Entry;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.lucene.util.BytesRef;
 import org.apache.lucene.util.BytesRefBuilder;
 
@@ -16,7 +20,10 @@ final class Words {
     /** The index has only the start of a longer word. */
     static final int CHARS_MAX = 64;
 
-    private static final Pattern COLOUR = Pattern.compile("\\e\\[[0-9;]{0,32}m");
+    /** A colour of a terminal, or what JSON writes for a character. Either would become a part of the next word. */
+    private static final Pattern ESCAPE =
+            Pattern.compile("((?:\\e|\\\\u001[bB])\\[[0-9;]{0,32}m)|\\\\u(\\p{XDigit}{4})|\\\\[nrt\\\\]");
+
     private static final int FIRST_WITHOUT_BLANKS = 0xe00;
     private static final Set<Character.UnicodeScript> WITHOUT_BLANKS = Set.of(
             Character.UnicodeScript.HAN,
@@ -34,15 +41,26 @@ final class Words {
     private int start;
     private int end;
 
-    /** The texts of an entry in which words are found: its body, and its message where the body has that in an escaped form. */
+    /** The texts of an entry in which words are found: its body, the body as it is meant, and a message that neither has. */
     static List<String> textsOf(Entry entry) {
         String body = entry.body();
-        if (body.indexOf('\u001b') >= 0) {
-            return List.of(body, COLOUR.matcher(body).replaceAll(""), entry.message());
+        String meant = body.indexOf('\\') < 0 && body.indexOf('\u001b') < 0
+                ? body
+                : ESCAPE.matcher(body).replaceAll(Words::unescaped);
+        List<String> texts = meant.length() == body.length() ? List.of(body) : List.of(body, meant);
+        return body.endsWith(entry.message()) || meant.contains(entry.message())
+                ? texts
+                : Stream.concat(texts.stream(), Stream.of(entry.message())).toList();
+    }
+
+    private static String unescaped(MatchResult escape) {
+        if (escape.group(1) != null) {
+            return "";
         }
-        return body.endsWith(entry.message()) || body.contains(entry.message())
-                ? List.of(body)
-                : List.of(body, entry.message());
+        return Matcher.quoteReplacement(
+                escape.group(2) != null
+                        ? String.valueOf((char) HexFormat.fromHexDigits(escape.group(2)))
+                        : escape.group().endsWith("\\") ? escape.group() : " ");
     }
 
     static List<String> of(String text) {

@@ -253,6 +253,17 @@ public final class RecordQuery {
         return json;
     }
 
+    /** About the size of its JSON. */
+    public static long chars(Entry entry) {
+        // The template is about as long as the message.
+        return entry.body().length()
+                + 2L * entry.message().length()
+                + entry.fields().entrySet().stream()
+                        .mapToLong(
+                                each -> each.getKey().length() + each.getValue().length())
+                        .sum();
+    }
+
     private static @Nullable String orNull(String text) {
         return text.isEmpty() ? null : text;
     }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.Listing;
 import io.synap.analysis.command.Reply;
 import io.synap.analysis.command.Request;
-import io.synap.analysis.parse.Entry;
 import io.synap.analysis.store.Batch;
 import io.synap.analysis.store.LogStore;
 import io.synap.analysis.store.ProjectRooms;
@@ -184,7 +183,7 @@ final class RecordScan {
             }
             if (pass(place.at(record.index())) && query.matches(record) && ++matches > offset && !isFull()) {
                 page.add(RecordQuery.json(record));
-                pageChars += chars(record.entry());
+                pageChars += RecordQuery.chars(record.entry());
             }
         }
         return true;
@@ -201,16 +200,6 @@ final class RecordScan {
             reached = place;
         }
         return true;
-    }
-
-    private static long chars(Entry entry) {
-        // The template is about as long as the message.
-        return entry.body().length()
-                + 2L * entry.message().length()
-                + entry.fields().entrySet().stream()
-                        .mapToLong(
-                                each -> each.getKey().length() + each.getValue().length())
-                        .sum();
     }
 
     /** No events if the project has been removed meanwhile. */

@@ -44,6 +44,7 @@ public final class LogCommands {
         AnalysisCommands.addTo(logs);
         logs.add(ClassCommands.group());
         AnomalyCommands.addTo(logs);
+        Searching.addTo(logs);
         logs.add(PatternCommands.group()).add(SourceCommands.group()).add(files());
         Columns counts = new Columns()
                 .column("source")

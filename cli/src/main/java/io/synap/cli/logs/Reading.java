@@ -26,15 +26,15 @@ import java.util.function.Consumer;
 final class Reading {
     private static final Parameter<String> ANY_PROJECT =
             Parameter.text("[PROJECT]", "project", "Default: all projects.");
-    private static final Parameter<Map<String, String>> WHERE = Parameter.pairs(
+    static final Parameter<Map<String, String>> WHERE = Parameter.pairs(
             "--where FIELD=VALUE",
             "",
             "A filter such as logger=db, message__like=%%refused%% or attributes.status__gte=500; can be repeated.");
-    private static final Parameter<Boolean> RAW = Parameter.flag("--raw", "", "Print only the text of each record.");
+    static final Parameter<Boolean> RAW = Parameter.flag("--raw", "", "Print only the text of each record.");
     private static final Parameter<Boolean> FIRST = Parameter.flag("--first", "", "Start with the oldest record.");
     private static final Parameter<Duration> SINCE =
             Parameter.time("--since TIME", "", "Start this long ago, such as 10m.");
-    private static final Parameter<Instant> FROM =
+    static final Parameter<Instant> FROM =
             Parameter.instant("--from TIME", "from", "Start at this time, such as 2026-03-01T10:00:00Z.");
     private static final List<Parameter<?>> SELECTION = List.of(
             level("level__gte"),
@@ -89,13 +89,18 @@ final class Reading {
         if (run.has(SINCE) && run.has(FROM)) {
             throw run.misused("use either --since or --from");
         }
+        RequestBuilder filters = where(run);
+        run.find(SINCE).ifPresent(ago -> filters.number("from", now.minus(ago).toEpochMilli()));
+        return run.request().and(filters);
+    }
+
+    static RequestBuilder where(Invocation run) {
         RequestBuilder filters = new RequestBuilder();
         // With an operator, the server refuses a field that it does not know.
         run.find(WHERE)
                 .orElse(Map.of())
                 .forEach((name, value) -> filters.text(name.contains("__") ? name : name + "__eq", value));
-        run.find(SINCE).ifPresent(ago -> filters.number("from", now.minus(ago).toEpochMilli()));
-        return run.request().and(filters);
+        return filters;
     }
 
     private static int read(Invocation run) {
@@ -140,7 +145,7 @@ final class Reading {
         });
     }
 
-    private static void print(Invocation run, Output output, Value whole, Value stored) {
+    static void print(Invocation run, Output output, Value whole, Value stored) {
         if (output.isJson()) {
             output.event(whole, "");
             return;

@@ -28,6 +28,7 @@ final class ApiFields {
             "fields-log-classes",
             "fields-logs-analyses",
             "fields-loki",
+            "fields-search",
             "fields-server");
     private static final String EVERYWHERE = "*";
     private static final String ANY = "any";

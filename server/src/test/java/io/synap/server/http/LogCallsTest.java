@@ -33,6 +33,16 @@ class LogCallsTest {
         logs.stats {'project':'$P'}
         logs.list_records {'project':'$P','limit':2}
         logs.list_all_records {'limit':1}
+        logs.search {'project':'$P','q':'one OR another','limit':2}
+        logs.histogram {'project':'$P','by':'source'}
+        logs.top_values {'project':'$P','field':'level'}
+        logs.index_status {'project':'$P'}
+        logs.create_search {'project':'$P','id':'s','query':{'q':'one'}}
+        logs.list_searches {'project':'$P'}
+        logs.get_search {'project':'$P','id':'s'}
+        logs.update_search {'project':'$P','id':'s','name':'One'}
+        logs.run_search {'project':'$P','id':'s'}
+        logs.delete_search {'project':'$P','id':'s'}
         logs.list_files {'project':'$P'}
         logs.get_file {'project':'$P','id':'$F'}
         logs.list_patterns {'project':'$P'}

@@ -29,7 +29,7 @@ class LogIndexTest {
         assertThat(server.post("/loki/api/v1/push", push, "X-Scope-OrgID", project, "Content-Type", "application/json")
                         .status())
                 .isEqualTo(204);
-        Searches.awaitTotal(server, project, 4);
+        new Searches(server, project).await(4);
 
         assertThat(server.index().streams(project, START, START + 4, TIME).value())
                 .map(each -> each.labels().get("app") + " " + each.lines() + " " + each.bytes())

@@ -117,10 +117,12 @@ class CatalogueTest {
         logs.compare_analyses        logs analyses compare
         logs.correct_pattern         logs classes correct
         logs.create_project          logs projects create
+        logs.create_search           logs searches create
         logs.create_source           logs sources create
         logs.delete_analysis         logs analyses delete
         logs.delete_file             logs files delete
         logs.delete_project          logs projects delete
+        logs.delete_search           logs searches delete
         logs.delete_source           logs sources delete
         logs.find_patterns           logs patterns find
         logs.get_analysis            logs analyses show
@@ -128,7 +130,10 @@ class CatalogueTest {
         logs.get_pattern             logs patterns show
         logs.get_project             logs projects show
         logs.get_rules               logs classes rules
+        logs.get_search              logs searches show
         logs.get_source              logs sources show
+        logs.histogram               logs histogram
+        logs.index_status            logs index
         logs.ingest                  logs send
         logs.list_all_records        logs read
         logs.list_analyses           logs analyses list
@@ -137,10 +142,13 @@ class CatalogueTest {
         logs.list_patterns           logs patterns list
         logs.list_projects           logs projects list
         logs.list_records            logs read
+        logs.list_searches           logs searches list
         logs.list_sources            logs sources list
         logs.merge_patterns          logs patterns merge
         logs.remine                  logs patterns remine
         logs.restore_project         logs projects restore
+        logs.run_search              logs searches run
+        logs.search                  logs search
         logs.set_rules               logs classes set-rules
         logs.split_pattern           logs patterns split
         logs.start_analysis          logs analyses start
@@ -149,11 +157,13 @@ class CatalogueTest {
         logs.stop_source             logs sources stop
         logs.subscribe               logs tail
         logs.subscribe_analyses      logs analyses watch
+        logs.top_values              logs top
         logs.undo_correction         logs classes undo
         logs.undo_split              logs patterns split
         logs.unsubscribe             logs tail
         logs.update_pattern          logs patterns name
         logs.update_project          logs projects change
+        logs.update_search           logs searches change
         memory.usage                 kv memory
         presence.join                presence join
         presence.leave               presence join

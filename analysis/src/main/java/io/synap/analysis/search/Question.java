@@ -1,0 +1,68 @@
+package io.synap.analysis.search;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.command.Request;
+import io.synap.analysis.index.Criteria;
+import io.synap.analysis.index.Search;
+import io.synap.analysis.meaning.PatternSearch;
+import io.synap.analysis.store.LogStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a request looks for, in any mode. Immutable.
+ *
+ * @param patterns those that were found by meaning, the best first; null in the mode {@code text}
+ */
+record Question(Criteria criteria, @Nullable List<PatternSearch.Match> patterns) {
+    /** As {@link LogCommand#takes} has them, beside those of {@link Selection#declare}. */
+    static final String ARGUMENTS = "project:string q?:string mode?:string patterns?:integer last_ms?:integer";
+
+    private static final int PATTERNS_DEFAULT = 5;
+    private static final int PATTERNS_MAX = 16;
+    private static final long LAST_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
+
+    /** @param finder gives the patterns for a question and a limit */
+    static Question of(LogStore store, Request request, BiFunction<String, Integer, List<PatternSearch.Match>> finder) {
+        String mode = request.text("mode", "text");
+        if (!Set.of("text", "meaning", "both").contains(mode)) {
+            throw Request.invalid("mode must be text, meaning or both");
+        }
+        int most = (int) request.integer("patterns", PATTERNS_DEFAULT, 1, PATTERNS_MAX);
+        ObjectNode arguments = request.arguments().deepCopy();
+        if (request.has("last_ms")) {
+            if (request.has("from")) {
+                throw Request.invalid("a search has from or last_ms, not both");
+            }
+            arguments.put("from", store.clock().millis() - request.integer("last_ms", 0, 1, LAST_MILLIS_MAX));
+        }
+        if (mode.equals("text")) {
+            return new Question(Criteria.of(store, request.project(), arguments), null);
+        }
+        String text = Criteria.textOf(arguments);
+        if (text.isBlank()) {
+            throw Request.invalid("the mode " + mode + " needs a question in q");
+        }
+        List<PatternSearch.Match> found = finder.apply(text, most);
+        List<String> ids = found.stream().map(PatternSearch.Match::id).toList();
+        return new Question(Criteria.of(store, request.project(), arguments, mode.equals("both"), ids), found);
+    }
+
+    /** Adds what every answer says about itself. */
+    ObjectNode describe(Search search, ObjectNode json) {
+        json.put("timed_out", search.isLate()).put("partial", search.isPartial());
+        json.set("index", search.lag().json());
+        if (patterns != null) {
+            ArrayNode shown = json.putArray("patterns");
+            patterns.forEach(each -> shown.addObject()
+                    .put("id", each.id())
+                    .put("template", each.pattern().template())
+                    .put("score", Math.round(each.score() * 1000) / 1000.0));
+        }
+        return json;
+    }
+}

@@ -1,0 +1,206 @@
+package io.synap.analysis.search;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.command.Handler;
+import io.synap.analysis.command.Listing;
+import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.Reply;
+import io.synap.analysis.command.Request;
+import io.synap.analysis.command.Right;
+import io.synap.analysis.records.RecordQuery;
+import io.synap.analysis.store.Catalogue;
+import io.synap.analysis.store.Json;
+import io.synap.analysis.store.LogStore;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Searches that a project keeps under a name. They are items of the catalogue. Thread-safe. */
+public final class SavedSearches {
+    /** @param query arguments of a search. Nobody changes it */
+    record Saved(
+            String project,
+            String id,
+            String name,
+            String description,
+            ObjectNode query,
+            long createdMs,
+            long updatedMs) {}
+
+    private static final Catalogue.Kind<Saved> KIND = new Catalogue.Kind<>("search", Saved.class);
+
+    private static final int SEARCHES_MAX = 1000;
+    private static final int QUERY_BYTES_MAX = 4096;
+    private static final int NAME_CHARS_MAX = 200;
+    private static final int DESCRIPTION_CHARS_MAX = 1000;
+
+    /** What a query can have beside the filters. */
+    private static final Set<String> KEPT =
+            Set.of("q", "mode", "patterns", "last_ms", "from", "to", "search", "order", "limit");
+
+    private static final Listing<Saved> FIELDS = Listing.of("id", Saved::id)
+            .text("name", Saved::name)
+            .text("description", Saved::description)
+            .time("created_ms", Saved::createdMs)
+            .time("updated_ms", Saved::updatedMs)
+            .searching("id", "name", "description");
+
+    private static final String ALL = LogCommand.PROJECT + "/saved-searches";
+    private static final String ONE = ALL + "/{id}";
+    private static final String SHOWN =
+            "project:string id:string name:string description:string query:object created_ms:integer"
+                    + " updated_ms:integer";
+
+    private static final LogCommand CREATE = LogCommand.of("logs.create_search", Right.CONFIGURE, "Saves a search.")
+            .at("POST", ALL)
+            .takes("project:string id:string name?:string description?:string query:object")
+            .answers(SHOWN)
+            .status(201);
+    private static final LogCommand LIST =
+            FIELDS.declare(LogCommand.of("logs.list_searches", Right.READ, "Lists the saved searches of a project.")
+                    .at("GET", ALL)
+                    .takes("project:string"));
+    private static final LogCommand GET = LogCommand.of("logs.get_search", Right.READ, "Shows a saved search.")
+            .at("GET", ONE)
+            .takes("project:string id:string")
+            .answers(SHOWN);
+    private static final LogCommand UPDATE = LogCommand.of(
+                    "logs.update_search", Right.CONFIGURE, "Changes a saved search.")
+            .at("PUT", ONE)
+            .takes("project:string id:string name?:string description?:string query?:object")
+            .answers(SHOWN);
+    private static final LogCommand DELETE = LogCommand.of(
+                    "logs.delete_search", Right.CONFIGURE, "Deletes a saved search.")
+            .at("DELETE", ONE)
+            .takes("project:string id:string")
+            .answers("id:string deleted:boolean");
+    private static final LogCommand RUN = LogCommand.of("logs.run_search", Right.READ, "Runs a saved search.")
+            .at("GET", ONE + "/run")
+            .takes("project:string id:string from?:any to?:any last_ms?:integer count?:boolean order?:string"
+                    + " limit?:integer offset?:integer cursor?:string")
+            .answers(SearchCommands.SEARCH.answers());
+
+    public static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE, RUN);
+
+    private final LogStore store;
+    private final Catalogue catalogue;
+    private final SearchCommands searches;
+
+    public SavedSearches(LogStore store, SearchCommands searches) {
+        this.store = store;
+        this.catalogue = store.catalogue();
+        this.searches = searches;
+    }
+
+    public Map<LogCommand, Handler> handlers() {
+        return Map.of(
+                CREATE, this::create,
+                LIST, this::list,
+                GET, request -> Reply.of(find(request)),
+                UPDATE, this::update,
+                DELETE, this::delete,
+                RUN, this::run);
+    }
+
+    private Reply create(Request request) {
+        String id = LogStore.checkId("saved search", request.text("id"));
+        ObjectNode query = checkedQuery(request);
+        return catalogue.exclusively(() -> {
+            String project = catalogue.project(request.project()).id();
+            if (catalogue.find(KIND, project, id).isPresent()) {
+                throw new SynapException(ErrorCode.SEARCH_EXISTS, "a saved search has the id '" + id + "'");
+            }
+            if (catalogue.list(KIND, project).size() >= SEARCHES_MAX) {
+                throw new SynapException(
+                        ErrorCode.LIMIT_REACHED, "a project has at most " + SEARCHES_MAX + " saved searches");
+            }
+            return save(
+                    request, new Saved(project, id, id, "", query, store.clock().millis(), 0), query);
+        });
+    }
+
+    private Reply update(Request request) {
+        ObjectNode query = request.has("query") ? checkedQuery(request) : null;
+        return catalogue.exclusively(() -> {
+            Saved before = find(request);
+            return save(request, before, query == null ? before.query() : query);
+        });
+    }
+
+    private Reply save(Request request, Saved before, ObjectNode query) {
+        Saved saved = new Saved(
+                before.project(),
+                before.id(),
+                text(request, "name", before.name(), NAME_CHARS_MAX),
+                text(request, "description", before.description(), DESCRIPTION_CHARS_MAX),
+                query,
+                before.createdMs(),
+                store.clock().millis());
+        catalogue.put(KIND, saved.project(), saved.id(), saved);
+        return Reply.of(saved);
+    }
+
+    private static String text(Request request, String name, String otherwise, int charsMax) {
+        String text = request.text(name, otherwise);
+        if (text.length() > charsMax) {
+            throw Request.invalid(name + " has at most " + charsMax + " characters");
+        }
+        return text;
+    }
+
+    /** Refuses what a search would refuse. */
+    private ObjectNode checkedQuery(Request request) {
+        if (!(request.arguments().get("query") instanceof ObjectNode query)
+                || Json.write(query).length > QUERY_BYTES_MAX) {
+            throw Request.invalid(
+                    "query must be an object with the arguments of a search, of at most " + QUERY_BYTES_MAX + " bytes");
+        }
+        query.fieldNames().forEachRemaining(name -> {
+            if (name.equals("project")
+                    || !(KEPT.contains(name) || name.contains("__") || RecordQuery.FIELDS.has(name))) {
+                throw Request.invalid("a saved search cannot have the argument '" + name + "'");
+            }
+        });
+        Request search = with(request, query.deepCopy().put("project", request.project()));
+        var _ = new Page(search);
+        var _ = Question.of(store, search, (text, most) -> List.of());
+        return query.deepCopy();
+    }
+
+    private static Request with(Request request, ObjectNode arguments) {
+        return new Request(arguments, request.headers(), request.body(), request.caller(), request.heap());
+    }
+
+    private Saved find(Request request) {
+        String id = LogStore.checkId("saved search", request.text("id"));
+        return catalogue
+                .find(KIND, catalogue.project(request.project()).id(), id)
+                .orElseThrow(() ->
+                        new SynapException(ErrorCode.SEARCH_NOT_FOUND, "no saved search has the id '" + id + "'"));
+    }
+
+    private Reply list(Request request) {
+        return FIELDS.answer(
+                request,
+                catalogue.list(KIND, catalogue.project(request.project()).id()).stream(),
+                saved -> saved);
+    }
+
+    private Reply delete(Request request) {
+        Saved saved = find(request);
+        catalogue.remove(KIND, saved.project(), saved.id());
+        return Reply.of(Json.MAPPER.createObjectNode().put("id", saved.id()).put("deleted", true));
+    }
+
+    /** A range in the request replaces the saved one. */
+    private Reply run(Request request) {
+        ObjectNode arguments = find(request).query().deepCopy();
+        if (request.has("from") || request.has("to") || request.has("last_ms")) {
+            arguments.remove(List.of("from", "to", "last_ms"));
+        }
+        arguments.setAll(request.arguments().deepCopy().<ObjectNode>without("id"));
+        return searches.search(with(request, arguments));
+    }
+}

@@ -1,0 +1,131 @@
+package io.synap.server.logs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.Eventually;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The index on disk, when its files or the records change behind its back. */
+class IndexRecoveryTest {
+    @TempDir
+    Path folder;
+
+    private Path index(String data) {
+        return folder.resolve(data).resolve("log-index");
+    }
+
+    private LogServer start(String data, String freeBytesMin) {
+        return LogServer.start(
+                "persistence.enabled=true",
+                "persistence.segment_bytes=1mb",
+                "persistence.dir=" + folder.resolve(data),
+                "logs.index_free_bytes_min=" + freeBytesMin);
+    }
+
+    private static List<Path> filesOf(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(Files::isRegularFile).toList();
+        }
+    }
+
+    private static void copy(Path from, Path to) throws IOException {
+        Files.createDirectories(to);
+        for (Path file : filesOf(from)) {
+            Files.copy(file, to.resolve(file.getFileName()));
+        }
+    }
+
+    /** Overwrites all but the ends of each segment. */
+    private static void damage(Path index) throws IOException {
+        for (Path file : filesOf(index)) {
+            if (file.toString().endsWith(".cfs")) {
+                try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
+                    byte[] noise = new byte[(int) open.length() - 64];
+                    Arrays.fill(noise, (byte) -1);
+                    open.seek(48);
+                    open.write(noise);
+                }
+            }
+        }
+    }
+
+    @Test
+    void theIndexContinuesAndFollowsDataThatWasTakenBack() throws IOException {
+        String id;
+        try (LogServer server = start("data", "0")) {
+            Searches project = Searches.ofNewProject(server);
+            id = project.project();
+            project.upload("kept");
+            assertThat(project.await(1).has("rebuilt_ms")).isFalse();
+        }
+        copy(folder.resolve("data"), folder.resolve("backup"));
+        try (LogServer server = start("data", "0")) {
+            Searches project = new Searches(server, id);
+            project.upload("lost");
+            assertThat(project.await(2).has("rebuilt_ms")).isFalse();
+            assertThat(server.store().counters().indexed.sum()).isEqualTo(1);
+        }
+        // Another record gets the offset of the lost one, while the index cannot write.
+        try (LogServer server = start("backup", "64tb")) {
+            Searches project = new Searches(server, id);
+            project.upload("instead");
+            Eventually.untilAskingRarely(
+                    () -> project.ask("/search/index").text().contains("paused"));
+            JsonNode about = project.ask("/search").ok().path("metadata");
+            assertThat(about.path("partial").asBoolean()).isTrue();
+            assertThat(about.at("/index/reason").asText()).contains("logs.index_free_bytes_min");
+            assertThat(about.at("/index/behind_batches").asInt()).isEqualTo(2);
+            assertThat(about.at("/index/behind_ms").asLong()).isPositive();
+        }
+        Files.move(index("backup"), folder.resolve("unused"));
+        copy(index("data"), index("backup"));
+        try (LogServer server = start("backup", "0")) {
+            Searches project = new Searches(server, id);
+            project.await(2);
+            assertThat(project.find("lost")).isEmpty();
+            assertThat(project.find("kept OR instead")).containsExactly("instead", "kept");
+            assertThat(server.store().counters().indexed.sum()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void aDamagedOrLostIndexIsRebuilt() throws IOException {
+        String id;
+        try (LogServer server = start("data", "0")) {
+            Searches project = Searches.ofNewProject(server);
+            id = project.project();
+            project.upload("one line", "another line");
+            project.await(2);
+        }
+        damage(index("data"));
+        try (LogServer server = start("data", "0")) {
+            Searches project = new Searches(server, id);
+            assertThat(project.await(2).path("rebuilt_reason").asText()).contains("damaged");
+
+            damage(index("data"));
+            assertThat(project.ask("/search", "q=line")
+                            .ok()
+                            .at("/metadata/partial")
+                            .asBoolean())
+                    .isTrue();
+            Eventually.untilAskingRarely(
+                    () -> server.get("/metrics").text().contains("synap_logs_index_rebuilds_total 2"));
+            project.await(2);
+            assertThat(project.find("another")).containsExactly("another line");
+        }
+        Files.move(index("data"), folder.resolve("unused"));
+        try (LogServer server = start("data", "0")) {
+            assertThat(new Searches(server, id).await(2).path("rebuilt_reason").asText())
+                    .contains("missing");
+        }
+    }
+}
