@@ -29,7 +29,7 @@ final class Printing {
             "2006",
             "uuuu",
             "Z07:00",
-            "XXX",
+            "X".repeat(3),
             "Z0700",
             "XX",
             "-07:00",
