@@ -32,7 +32,7 @@ class LokiTailTest {
     private final LokiProject project = new LokiProject();
 
     private final class Client implements WebSocket.Listener {
-        final BlockingQueue<JsonNode> messages = new LinkedBlockingQueue<>();
+        final BlockingQueue<JsonNode> messages = new LinkedBlockingQueue<>(1000);
         final CompletableFuture<String> closed = new CompletableFuture<>();
         private final StringBuilder text = new StringBuilder();
 
