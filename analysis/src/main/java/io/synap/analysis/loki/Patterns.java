@@ -74,11 +74,13 @@ final class Patterns {
 
     private void add(Found record) {
         Entry entry = record.entry();
+        // A template has no blanks at its ends.
+        String message = entry.message().strip();
         Key key = new Key(
                 known.idOf(record.patternId()),
                 entry.level().text(),
-                !entry.body().startsWith(entry.message()),
-                !entry.body().endsWith(entry.message()));
+                !entry.body().startsWith(message),
+                !entry.body().endsWith(message));
         Counts counts = all.computeIfAbsent(key, _ -> {
             String template = known.find(key.id())
                     .map(PatternSummary::template)

@@ -6,6 +6,7 @@ import static io.synap.server.logs.LokiProject.json;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.Eventually;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -289,6 +290,43 @@ class LokiQueryTest {
                         json("{'pattern':'<_>order <_> paid<_>','level':'info','samples':[[%d,2]]}".formatted(START)));
         assertThat(lines(SHOP, "query", TILL + " |> `" + first.path("pattern").asText() + "`"))
                 .containsExactly(PAID_8, PAID_7);
+    }
+
+    @Test
+    void aPatternAllowsForBlanksAtTheEndOfItsLines() {
+        LokiProject project = new LokiProject();
+        project.push(Map.of("app", "till"), List.of(project.entry(0, "the bank is closed ")));
+        project.await(1);
+
+        String pattern =
+                project.get("patterns", "query", TILL).at("/data/0/pattern").asText();
+
+        assertThat(lines(project, "query", TILL + " |> `" + pattern + "`")).hasSize(1);
+    }
+
+    @Test
+    void levelsInTheMetadataAreCountedAsTheyWereSent() {
+        LokiProject project = new LokiProject();
+        project.push(Map.of("app", "till"), List.of(project.entry(0, "slow", Map.of("level", "WARNING"))));
+        project.await(1);
+
+        JsonNode answer =
+                project.get("query", "query", "sum by (level, detected_level) (count_over_time(" + TILL + "[1h]))");
+
+        assertThat(answer.at("/data/result/0/metric")).isEqualTo(json("{'level':'WARNING','detected_level':'warn'}"));
+    }
+
+    @Test
+    void aQueryWithoutTimeSaysThatItIsPartial() {
+        try (LogServer hurried = LogServer.start("logs.search_timeout_millis=1")) {
+            String base = "/api/v1/projects/" + hurried.newProject();
+            hurried.post(base + "/logs", "order paid\n".repeat(5000)).ok();
+            String path = base + "/loki/api/v1/query?"
+                    + form("query", "sum(count_over_time({source=\"http\"} |~ `.+` [1h]))");
+
+            Eventually.until(
+                    () -> hurried.get(path).ok().path("warnings").toString().contains("time limit"));
+        }
     }
 
     @Test

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.store.Json;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.room.Trim;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
@@ -34,6 +36,10 @@ class LokiTailTest {
     private final class Client implements WebSocket.Listener {
         final BlockingQueue<JsonNode> messages = new LinkedBlockingQueue<>(1000);
         final CompletableFuture<String> closed = new CompletableFuture<>();
+        final CompletableFuture<WebSocket> opened = new CompletableFuture<>();
+        /** Whether it asks for the messages after the first. */
+        volatile boolean reads = true;
+
         private final StringBuilder text = new StringBuilder();
 
         Client open(String path, String... headers) {
@@ -41,8 +47,9 @@ class LokiTailTest {
             for (int i = 0; i < headers.length; i += 2) {
                 builder.header(headers[i], headers[i + 1]);
             }
-            builder.buildAsync(URI.create(project.server.url(path).replace("http:", "ws:")), this)
-                    .join();
+            opened.complete(
+                    builder.buildAsync(URI.create(project.server.url(path).replace("http:", "ws:")), this)
+                            .join());
             return this;
         }
 
@@ -53,7 +60,9 @@ class LokiTailTest {
                 messages.add(Json.read(text.toString().getBytes(UTF_8), JsonNode.class));
                 text.setLength(0);
             }
-            socket.request(1);
+            if (reads || !last) {
+                socket.request(1);
+            }
             return null;
         }
 
@@ -124,6 +133,33 @@ class LokiTailTest {
                 .isEqualTo(json(
                         "[{'stream':{'app':'till','service_name':'till'},'values':[['%s','ERROR late',{'structuredMetadata':{'detected_level':'error'}}]]}]"
                                 .formatted(project.at(SECOND))));
+    }
+
+    @Test
+    void aClientThatTheRetentionOvertakesIsToldOfDroppedEntries() throws Exception {
+        Client client = new Client();
+        client.reads = false;
+        client.open(project.path("tail", "query", "{app=\"till\"} | line_format `{{repeat 5000 __line__}}`"));
+        client.messages.take();
+        // More than the buffers of a socket hold, and then more batches than a tail reads ahead.
+        project.push(
+                TILL,
+                IntStream.range(0, 290)
+                        .mapToObj(i -> project.entry(i, "order is paid"))
+                        .toList());
+        IntStream.range(0, 80).forEach(i -> project.push(Map.of("app", "bank"), List.of(project.entry(i, "open"))));
+        project.await(370);
+        ProjectRooms rooms = project.server.store().rooms(project.id);
+        rooms.rooms().trim(rooms.records(), new Trim.KeepEvents(1));
+
+        client.opened.join().request(Long.MAX_VALUE);
+
+        JsonNode message = client.messages.take();
+        while (!message.has("dropped_entries")) {
+            message = client.messages.take();
+        }
+        assertThat(message.at("/dropped_entries/0/labels")).isEqualTo(json("{}"));
+        assertThat(message.at("/dropped_entries/0/timestamp").asText()).matches("\\d{19}");
     }
 
     @Test

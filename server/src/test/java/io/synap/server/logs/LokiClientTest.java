@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Loki's own client. The test runs if {@code logcli} is on the PATH. */
 @Timeout(120)
-class LogcliTest {
+class LokiClientTest {
     private static final String TILL = "{app=\"till\"}";
     private static final List<String> LINES =
             IntStream.range(0, 25).mapToObj(i -> "msg=paid order=" + i).toList();
