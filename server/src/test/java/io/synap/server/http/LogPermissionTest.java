@@ -12,6 +12,7 @@ import io.synap.server.security.Grant;
 import io.synap.server.security.Permission;
 import java.io.IOException;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -199,6 +200,16 @@ class LogPermissionTest {
             for (String next = socket.readText(); !next.contains(later); next = socket.readText()) {
                 assertThat(next).doesNotContain("secret");
             }
+        }
+    }
+
+    @Test
+    void aTailOfLokiNeedsTheProjectOfItsHeader() throws IOException {
+        String path = "/loki/api/v1/tail?query=%7Bsource%3D%22http%22%7D";
+        try (SocketClient socket =
+                SocketClient.open(server, path, "Authorization: Bearer " + mine, "X-Scope-OrgID: secret")) {
+            assertThat(new String(socket.read().payload(), StandardCharsets.UTF_8))
+                    .contains("read on logs:secret");
         }
     }
 
