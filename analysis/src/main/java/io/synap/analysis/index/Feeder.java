@@ -82,7 +82,7 @@ final class Feeder implements AutoCloseable {
                 LOG.debug("the search index cannot read the rooms", unavailable);
                 behind.clear();
                 demand.pause(Duration.ofSeconds(1));
-            } catch (IOException | RuntimeException | VirtualMachineError failure) {
+            } catch (IOException | RuntimeException | Error failure) {
                 failed(failure);
             }
         }

@@ -81,8 +81,10 @@ final class ProjectFeed {
     private Position agreed(IndexFiles files, RoomInfo room) throws IOException {
         Position stored = files.positions.getOrDefault(project, Position.NONE);
         Position position = stored;
-        // A restore can also bring back events that the retention has removed.
-        boolean isSameRoom = stored.room().equals(Position.nameOf(room)) && Position.firstOf(room) >= stored.first();
+        // A restore can also bring back events that the retention or a purge has removed.
+        long first = Position.firstOf(room);
+        boolean isSameRoom = stored.room().equals(Position.nameOf(room))
+                && (first > stored.first() || (first == stored.first() && Position.holesOf(room) >= stored.holes()));
         while (isSameRoom
                 && !position.marks().isEmpty()
                 && !has(position.marks().getLast())) {

@@ -137,7 +137,7 @@ public final class Search implements AutoCloseable {
             isLate = true;
         } catch (IOException | InternalError unreadable) {
             damaged(unreadable);
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException | AssertionError failed) {
             // Damaged files can make Lucene fail in any way. It never calls the code of the caller.
             if (Stream.of(failed.getStackTrace())
                             .noneMatch(frame -> frame.getClassName().startsWith("org.apache.lucene."))

@@ -120,6 +120,8 @@ public final class RecordQuery {
     private final String project;
     private final Predicate<Found> ofEvent;
     private final Predicate<Found> ofRecord;
+    private final long fromMillis;
+    private final long toMillis;
     private final Set<String> hidden;
     /** The id in a filter, for each id that the records of that pattern can have. */
     private final Map<String, String> asked;
@@ -131,9 +133,17 @@ public final class RecordQuery {
     public RecordQuery(LogStore store, String project, ObjectNode arguments) {
         this.project = project;
         ofRecord = filter(arguments);
+        fromMillis = bound(arguments, "from", Long.MIN_VALUE);
+        toMillis = bound(arguments, "to", Long.MAX_VALUE);
         ofEvent = FIELDS.filter(only(OF_EVENT, arguments));
         asked = askedPatterns(new ProjectRooms(store.client(), project), arguments);
         hidden = StoredFile.deletedIds(store.catalogue(), project);
+    }
+
+    private static long bound(ObjectNode arguments, String name, long otherwise) {
+        return arguments.hasNonNull(name)
+                ? Listing.millis(name, arguments.get(name).asText())
+                : otherwise;
     }
 
     private static ObjectNode only(Pattern names, ObjectNode arguments) {
@@ -197,7 +207,9 @@ public final class RecordQuery {
         String batch = event.streamId();
         String source = Batch.sourceOf(event);
         long received = ProjectRooms.receivedMillis(event);
-        if (hidden.contains(source) || !ofEvent.test(new Found(project, batch, 0, received, source, "", BLANK))) {
+        if (hidden.contains(source)
+                || !LogRecord.canOverlap(event, fromMillis, toMillis)
+                || !ofEvent.test(new Found(project, batch, 0, received, source, "", BLANK))) {
             return List.of();
         }
         List<Found> all = recordsOf(project, event);

@@ -4,12 +4,14 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.synap.analysis.parse.Entry;
 import io.synap.analysis.parse.Level;
+import io.synap.client.room.RoomEvent;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,6 +30,24 @@ public record LogRecord(Entry entry, String patternId, String template, StreamLa
 
     /** The attribute with the template, as in OpenTelemetry. */
     public static final String TEMPLATE = "log.record.template";
+
+    /** A field of the event: the earliest and the latest time of its records, in milliseconds. Older events lack it. */
+    public static final String TIMES = "times";
+
+    /** The value of {@link #TIMES}. */
+    public static String timesOf(List<LogRecord> records, long receivedMillis) {
+        LongSummaryStatistics times = records.stream()
+                .mapToLong(each -> each.entry.timeNanos())
+                .map(nanos -> nanos == 0 ? receivedMillis : Math.floorDiv(nanos, 1_000_000))
+                .summaryStatistics();
+        return times.getMin() + " " + times.getMax();
+    }
+
+    /** Whether an event can have records from one time to before another. */
+    public static boolean canOverlap(RoomEvent<byte[]> event, long fromMillis, long toMillis) {
+        String[] times = event.fields().getOrDefault(TIMES, "").split(" ", -1);
+        return times.length != 2 || (Long.parseLong(times[0]) < toMillis && Long.parseLong(times[1]) >= fromMillis);
+    }
 
     /** A record whose protocol has no labels. */
     public LogRecord(Entry entry, String patternId, String template) {

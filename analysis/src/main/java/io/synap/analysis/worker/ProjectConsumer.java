@@ -231,6 +231,7 @@ final class ProjectConsumer {
         NewEvent<byte[]> event = NewEvent.of(LogRecord.encode(records))
                 .type(LogRecord.TYPE)
                 .source(batch.source())
+                .field(LogRecord.TIMES, LogRecord.timesOf(records, part(streamId, 0)))
                 .streamId(streamId);
         // An earlier consumer has appended them if the id is too small.
         ProjectRooms.unless(ErrorCode.EVENT_ID_TOO_SMALL, () -> rooms.rooms().publish(rooms.records(), event));

@@ -102,7 +102,7 @@ class SearchMeasureTest {
         return LogServer.start(
                 "persistence.enabled=true",
                 "persistence.dir=" + folder,
-                "memory.max=0",
+                "memory.max=2gb",
                 "logs.retention_bytes=0",
                 "logs.search_timeout_millis=60000",
                 "logs.index_free_bytes_min=" + freeBytesMin);
@@ -199,7 +199,7 @@ class SearchMeasureTest {
         int lines = Math.min(LINES, 1_000_000);
         // The first round lets Java compile.
         for (String freeBytesMin : List.of("0", "64tb", "0")) {
-            try (LogServer server = LogServer.start("memory.max=0", "logs.index_free_bytes_min=" + freeBytesMin)) {
+            try (LogServer server = LogServer.start("memory.max=2gb", "logs.index_free_bytes_min=" + freeBytesMin)) {
                 long start = System.nanoTime();
                 long cpu = cpuNanos();
                 send(Searches.ofNewProject(server), lines);
