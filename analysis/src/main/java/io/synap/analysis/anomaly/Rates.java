@@ -7,9 +7,10 @@ import io.synap.analysis.records.Selection.Progress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -21,14 +22,13 @@ final class Rates {
     private static final int WINDOWS_MIN = 8;
     /** A silence is so many times longer than the usual pauses. */
     private static final double PAUSE_FACTOR = 3;
-    /** A file ends without falling silent. */
-    private static final Pattern FILE = Pattern.compile("file-[0-9a-f]{16}");
 
     private final Windows windows;
     private final Sensitivity sensitivity;
     private final Set<String> limits;
     private final long[] local;
     private final double[] total;
+    private final Map<Series, double[]> ofSources = new HashMap<>();
     private final List<Series> examined;
     private final double deviations;
 
@@ -71,7 +71,11 @@ final class Rates {
             Baseline baseline = new Baseline(counts(cells), local, windows.widthMillis());
             changes(series, cells, baseline, 1, found);
             changes(series, cells, baseline, -1, found);
-            silences(series, cells, baseline, found);
+            List<Finding> missedRuns = Schedule.missedRuns(series, cells, around(series), windows);
+            found.addAll(missedRuns);
+            if (missedRuns.isEmpty()) {
+                silences(series, cells, baseline, found);
+            }
             if (series.isPattern()) {
                 mix.add(series, cells, baseline);
             }
@@ -156,6 +160,13 @@ final class Rates {
                 .anyMatch(peer -> sign * baseline.deviations(baseline.counts[window], peer + 0.5) < deviations * 0.75);
     }
 
+    /** The counts of the source of a pattern. While that is silent, the pattern is not missed. */
+    private double[] around(Series series) {
+        return series.source == null
+                ? total
+                : ofSources.computeIfAbsent(series.source, source -> counts(windows.cells(source.cells)));
+    }
+
     private void silences(Series series, Cell[] cells, Baseline baseline, List<Finding> found) {
         int[] active = IntStream.range(0, cells.length)
                 .filter(window -> cells[window].count > 0)
@@ -163,9 +174,8 @@ final class Rates {
         if (active.length < WINDOWS_MIN) {
             return;
         }
-        // While its source is silent, a pattern is not missed.
-        double[] around = series.source == null ? total : counts(windows.cells(series.source.cells));
-        boolean hasEnded = !series.isPattern() && FILE.matcher(series.id).matches();
+        double[] around = around(series);
+        boolean hasEnded = series.isFile();
         double[] missed = new double[active.length];
         for (int i = 0; i < active.length; i++) {
             int next = i + 1 < active.length ? active[i + 1] : hasEnded ? 0 : cells.length - 1;

@@ -38,6 +38,11 @@ final class Series {
         return level.compareTo(Level.ERROR) >= 0;
     }
 
+    /** A file ends without falling silent. */
+    boolean isFile() {
+        return !isPattern() && id.matches("file-[0-9a-f]{16}");
+    }
+
     String noun() {
         return isPattern() ? "pattern" : "source";
     }

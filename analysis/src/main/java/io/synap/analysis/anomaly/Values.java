@@ -143,7 +143,8 @@ final class Values {
             if (large != null) {
                 found.add(large);
             } else if (variable.texts != null) {
-                variable.texts.forEach((text, seen) -> rare(key, variable, text, seen, found));
+                Map<String, Seen> texts = variable.texts;
+                texts.forEach((text, seen) -> rare(key, variable, texts, text, seen, found));
             }
         });
         return found;
@@ -213,11 +214,18 @@ final class Values {
         return examined.count > 0 && (count <= options.sensitivity().few || isEpisode);
     }
 
-    private void rare(Key key, Variable variable, String text, Seen seen, List<Finding> found) {
+    private void rare(
+            Key key, Variable variable, Map<String, Seen> texts, String text, Seen seen, List<Finding> found) {
         double threshold = options.sensitivity().rare / 2 * (double) variable.all.count;
+        // Where many values are rare, a further one is no surprise.
+        double rare = texts.values().stream()
+                .mapToDouble(each -> (double) each.count)
+                .filter(each -> each <= threshold)
+                .sum();
         if ((double) seen.count <= threshold
+                && rare <= threshold
                 && isException(variable, seen.count, seen.examined)
-                && !isNearOthers(variable, text)) {
+                && !isNearOthers(texts.keySet(), text)) {
             found.add(key.pattern()
                     .finding(
                             Kind.VALUE,
@@ -236,15 +244,14 @@ final class Values {
     }
 
     /** A small count or a measurement varies by itself. A code such as 503 does not. */
-    private static boolean isNearOthers(Variable variable, String text) {
+    private static boolean isNearOthers(Set<String> texts, String text) {
         Quantity number = Quantity.of(text);
         return number != null
                 && (!number.unit().isEmpty()
-                        || (variable.texts != null
-                                && variable.texts.keySet().stream()
-                                        .map(Quantity::of)
-                                        .anyMatch(other -> other != null
-                                                && !other.equals(number)
-                                                && Math.abs(other.amount() - number.amount()) <= 2)));
+                        || texts.stream()
+                                .map(Quantity::of)
+                                .anyMatch(other -> other != null
+                                        && !other.equals(number)
+                                        && Math.abs(other.amount() - number.amount()) <= 2));
     }
 }

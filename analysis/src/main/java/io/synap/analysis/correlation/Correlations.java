@@ -18,7 +18,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the patterns, sources or projects that follow each other. It keeps at most about 35 MB. The order of the records does not
+ * Finds the patterns, sources or projects that follow each other. It keeps at most about 45 MB. The order of the records does not
  * matter, unless the result names a limit. Confined to one thread.
  */
 public final class Correlations {

@@ -89,7 +89,11 @@ record Pairs(long startMillis, long endMillis, int supportMin, double logOdds) {
         }
         long[] sample = one.onsets(other.sinceMillis, SAMPLE_MAX);
         int hits = followed(sample, other).length;
-        return hits >= Math.min(supportMin, 3) && hits >= 1.5 * expected(sample, other);
+        if (hits < Math.min(supportMin, 3)) {
+            return false;
+        }
+        long[] fewer = Moments.sample(sample, 0, SAMPLE_MAX / 8);
+        return hits >= 1.5 * expected(fewer, other) * sample.length / fewer.length;
     }
 
     private static long[] followed(long[] onsets, Track other) {

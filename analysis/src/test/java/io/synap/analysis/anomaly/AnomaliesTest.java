@@ -210,6 +210,16 @@ class AnomaliesTest {
     }
 
     @Test
+    void aDailyJobMissesOneRun() {
+        log.stream("step", 0, 10 * DAY, 20, time -> 1);
+        for (long day : new long[] {0, 1, 2, 3, 4, 5, 6, 8, 9}) {
+            log.add(day * DAY + HOUR + log.random.nextLong(20 * MINUTE), "backup done");
+        }
+
+        assertThat(theOnly(Kind.SILENCE, 7 * DAY + HOUR).patternId()).isEqualTo("backup done");
+    }
+
+    @Test
     void aSilentSourceIsOneFinding() {
         log.usual(6 * HOUR, 1000, time -> 1).source = "db";
         log.usual(6 * HOUR, 500, time -> time / HOUR == 3 ? 0 : 1);

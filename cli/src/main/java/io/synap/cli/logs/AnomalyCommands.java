@@ -7,6 +7,7 @@ import io.synap.cli.command.Invocation;
 import io.synap.cli.command.Parameter;
 import io.synap.cli.output.Columns;
 import io.synap.client.wire.Value;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,9 @@ final class AnomalyCommands {
             Parameter.number("--limit N", "limit", "Show at most so many; default: 100."),
             Parameter.time(
                     "--time-limit TIME", "timeout_ms", "Answer after this time with what was read; default: 10s."));
+
+    /** The server can wait for its turn, and then calculate for a minute. */
+    private static final Duration DEADLINE = Duration.ofSeconds(90);
 
     private AnomalyCommands() {}
 
@@ -123,7 +127,9 @@ final class AnomalyCommands {
     }
 
     private static int print(Invocation run, String command, List<Map.Entry<String, Columns>> tables) {
-        Value result = run.call(command, Reading.request(run, Instant.now()));
+        Value result = Invocation.await(run.client()
+                .within(run.deadlineOr(DEADLINE))
+                .command(command, Reading.request(run, Instant.now()).make()));
         int code = LogCommands.print(run, result, tables);
         result.get("limits_reached").elements().forEach(each -> run.output().note(each.text()));
         return code;

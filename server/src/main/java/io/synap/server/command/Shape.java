@@ -104,6 +104,6 @@ public final class Shape {
 
     /** Refuses fields that do not belong to the shape. */
     public Fields check(Fields given) {
-        return given.only(names);
+        return given.only(names, others);
     }
 }

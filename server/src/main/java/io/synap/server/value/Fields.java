@@ -13,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,10 +120,17 @@ public final class Fields implements Parameters {
 
     /** Rejects fields that are not among these. The error names the first. */
     public Fields only(Set<String> known) {
+        return only(known, _ -> false);
+    }
+
+    /** The same, but it also accepts the names that pass a test. */
+    public Fields only(Set<String> known, Predicate<String> others) {
         known.forEach(this::asked);
         for (Iterator<String> names = node.fieldNames(); names.hasNext(); ) {
             String name = names.next();
-            if (!known.contains(name)) {
+            if (others.test(name)) {
+                asked(name);
+            } else if (!known.contains(name)) {
                 throw invalid("unknown field '" + shorten(name) + "'; known are "
                         + List.copyOf(known).stream().sorted().toList());
             }

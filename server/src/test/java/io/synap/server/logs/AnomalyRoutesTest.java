@@ -63,10 +63,15 @@ class AnomalyRoutesTest {
                         .ok()
                         .path("findings"))
                 .isEmpty();
-        assertThat(server.post(path + "/anomalies", "{\"to\":\"2026-03-02T11:30:00Z\",\"kinds\":[\"value\"]}")
+        assertThat(server.post(path + "/anomalies", "{\"kinds\":[\"value\"]}")
                         .ok()
                         .path("findings"))
                 .isEmpty();
+        assertThat(server.post(path + "/anomalies", "{\"level__gte\":\"warn\"}")
+                        .ok()
+                        .path("records")
+                        .asInt())
+                .isOne();
 
         server.send(
                         "PATCH",
@@ -160,7 +165,7 @@ class AnomalyRoutesTest {
         Map.of(
                         "/anomalies {\"from\":2,\"to\":1}", "from must be before to",
                         "/anomalies {\"kinds\":[\"odd\"]}", "new_pattern",
-                        "/anomalies {\"colour__eq\":1}", "unknown field",
+                        "/anomalies {\"colour__eq\":1}", "no field",
                         "/correlations {\"by\":\"host\"}", "by must be",
                         "/correlations {\"projects\":[\"absent\"]}", "PROJECT_NOT_FOUND",
                         "/multi-log {\"reference\":\"absent\"}", "reference must be")
