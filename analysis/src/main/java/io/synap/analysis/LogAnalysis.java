@@ -1,5 +1,6 @@
 package io.synap.analysis;
 
+import io.synap.analysis.alert.Alerts;
 import io.synap.analysis.anomaly.AnomalyCommands;
 import io.synap.analysis.anomaly.Calculations;
 import io.synap.analysis.classify.ClassCommands;
@@ -11,6 +12,7 @@ import io.synap.analysis.index.LogIndex;
 import io.synap.analysis.loki.LokiApi;
 import io.synap.analysis.meaning.MeaningCommands;
 import io.synap.analysis.meaning.PatternSearch;
+import io.synap.analysis.notification.Outside;
 import io.synap.analysis.patterncommand.PatternCommands;
 import io.synap.analysis.project.ProjectCommands;
 import io.synap.analysis.records.RecordCommands;
@@ -42,21 +44,30 @@ public final class LogAnalysis implements AutoCloseable {
     private final LogIndex index;
     private final Sources sources;
     private final AnalysisCommands analyses;
+    private final Alerts alerts;
     private final PatternSearch meaning;
     private final Map<LogCommand, Handler> handlers = new HashMap<>();
     private volatile @Nullable Worker worker;
 
     /** Starts nothing. */
-    public LogAnalysis(SynapClient client, LogSettings settings, Network network, LogCounters counters, Clock clock) {
+    public LogAnalysis(
+            SynapClient client,
+            LogSettings settings,
+            Network network,
+            Outside outside,
+            LogCounters counters,
+            Clock clock) {
         store = new LogStore(client, new Catalogue(client), settings, counters, clock);
         index = new LogIndex(store);
         sources = new Sources(store, network);
         meaning = new PatternSearch(store);
         handlers.putAll(new MeaningCommands(meaning).handlers());
+        alerts = new Alerts(store, index, outside);
+        handlers.putAll(alerts.handlers());
         handlers.putAll(new SourceCommands(store, sources).handlers());
         FileCommands files = new FileCommands(store, () -> worker != null);
         handlers.putAll(files.handlers());
-        handlers.putAll(new ProjectCommands(store, sources, files).handlers());
+        handlers.putAll(new ProjectCommands(store, sources, files, alerts).handlers());
         handlers.putAll(new PatternCommands(store).handlers());
         handlers.putAll(new ClassCommands(store).handlers());
         Calculations calculations = new Calculations();
@@ -91,6 +102,7 @@ public final class LogAnalysis implements AutoCloseable {
         all.addAll(CorrelationCommands.COMMANDS);
         all.addAll(Shippers.COMMANDS);
         all.addAll(SourceCommands.COMMANDS);
+        all.addAll(Alerts.COMMANDS);
         return all;
     }
 
@@ -100,6 +112,10 @@ public final class LogAnalysis implements AutoCloseable {
 
     public AnalysisCommands analyses() {
         return analyses;
+    }
+
+    public Alerts alerts() {
+        return alerts;
     }
 
     public LogStore store() {
@@ -119,11 +135,13 @@ public final class LogAnalysis implements AutoCloseable {
         analyses.start();
         sources.start();
         index.start();
+        alerts.start();
     }
 
     /** Stops the worker and the sources, when this server may no longer write. Commands that read still work. */
     public synchronized void stop() {
         analyses.stop();
+        alerts.stop();
         sources.stop();
         if (worker != null) {
             worker.close();

@@ -28,6 +28,11 @@ public record Request(ObjectNode arguments, Map<String, String> headers, InputSt
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
+        /** @throws SynapException NO_PERMISSION, also for a room that belongs to the server */
+        default void requireTargetRoom(Right right, String room) {
+            throw new SynapException(ErrorCode.NO_PERMISSION);
+        }
+
         /**
          * Reports the end of a long operation to the rooms of the user and the request.
          *

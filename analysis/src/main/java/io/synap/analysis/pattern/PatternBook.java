@@ -39,6 +39,7 @@ public final class PatternBook {
     /** Above {@link #bytesMax} only if the edited patterns alone need nearly as much. */
     private long evictAboveBytes;
 
+    private boolean wasFirst;
     private long uses;
     private long evicted;
     private long evictedEntries;
@@ -99,11 +100,17 @@ public final class PatternBook {
             page.replaces(Longs.ofId(formerId));
         }
         long count = open.statistics.count();
+        wasFirst = count == 1;
         if (count % ENTRIES_PER_MEASURE == 0 || count < ENTRIES_PER_MEASURE / 2) {
             pages.measure(page);
         }
         evictIfFull();
         return open.mined;
+    }
+
+    /** Whether the entry that was added last is the only one of its pattern. */
+    public boolean wasFirst() {
+        return wasFirst;
     }
 
     /** The page of a pattern, after the merges that the miner has just made. */

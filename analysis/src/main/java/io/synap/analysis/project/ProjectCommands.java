@@ -1,6 +1,7 @@
 package io.synap.analysis.project;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.alert.Alerts;
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.Listing;
 import io.synap.analysis.command.LogCommand;
@@ -93,12 +94,14 @@ public final class ProjectCommands {
     private final Catalogue catalogue;
     private final Sources sources;
     private final FileCommands files;
+    private final Alerts alerts;
 
-    public ProjectCommands(LogStore store, Sources sources, FileCommands files) {
+    public ProjectCommands(LogStore store, Sources sources, FileCommands files, Alerts alerts) {
         this.store = store;
         this.catalogue = store.catalogue();
         this.sources = sources;
         this.files = files;
+        this.alerts = alerts;
     }
 
     public Map<LogCommand, Handler> handlers() {
@@ -157,6 +160,7 @@ public final class ProjectCommands {
         files.cancelUploads(id);
         sources.reconcile(id);
         if (hard) {
+            alerts.forget(id);
             new ProjectRooms(store.client(), id).delete();
             // One by one, so that other projects can use the catalogue meanwhile.
             catalogue.list(StoredFile.KIND, id).forEach(file -> catalogue.remove(StoredFile.KIND, id, file.id()));

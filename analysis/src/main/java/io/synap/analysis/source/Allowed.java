@@ -7,43 +7,19 @@ import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
-import java.util.stream.Stream;
 
 /** What the settings allow sources to do. A refusal is a SynapException with SOURCE_REFUSED. Immutable. */
 final class Allowed {
 
-    /** The ranges of IANA's registry of special addresses, without the private ones; and the platform address of Azure. */
-    private static final List<Range> SPECIAL =
-            Range.all("0.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.129.16/32 169.254.0.0/16 192.0.0.0/24 224.0.0.0/3"
-                    // Of IPv6 only 2000::/3 is ordinary, without the ranges that contain an address of IPv4.
-                    + " ::/3 4000::/2 8000::/1 2001::/23 2002::/16");
-
-    private record Range(InetAddress first, int bits) {
-        static List<Range> all(String ranges) {
-            return Stream.of(ranges.split(" ", -1))
-                    .map(each -> each.split("/", 2))
-                    .map(parts -> new Range(InetAddress.ofLiteral(parts[0]), Integer.parseInt(parts[1])))
-                    .toList();
-        }
-
-        boolean contains(InetAddress address) {
-            return address.getClass() == first.getClass() && prefix(address) == prefix(first);
-        }
-
-        private int prefix(InetAddress address) {
-            return ByteBuffer.wrap(address.getAddress()).getInt() >>> (Integer.SIZE - bits);
-        }
-    }
-
     private final LogSettings settings;
+    private final AllowedHosts hosts;
 
     Allowed(LogSettings settings) {
         this.settings = settings;
+        hosts = new AllowedHosts("logs.allowed_hosts", settings.allowedHosts(), ErrorCode.SOURCE_REFUSED);
     }
 
     void check(Source source) {
@@ -57,10 +33,7 @@ final class Allowed {
             var _ = command(source.command());
         }
         if (!source.url().isEmpty()) {
-            URI url = URI.create(source.url());
-            if (!isListed(url.getHost(), Network.port(url))) {
-                throw refused("logs.allowed_hosts does not have the host " + url.getHost() + ":" + Network.port(url));
-            }
+            hosts.check(URI.create(source.url()));
         }
     }
 
@@ -113,32 +86,7 @@ final class Allowed {
 
     /** The first of the addresses of an allowed URL to which a source may connect. */
     InetAddress address(URI url, List<InetAddress> resolved) {
-        return resolved.stream()
-                .filter(address -> SPECIAL.stream().noneMatch(range -> range.contains(address))
-                        || isListed(address.getHostAddress(), Network.port(url)))
-                .findFirst()
-                .orElseThrow(() -> refused(url.getHost() + " resolves to "
-                        + resolved.stream().map(InetAddress::getHostAddress).toList()
-                        + "; logs.allowed_hosts must have such a special address itself"));
-    }
-
-    private boolean isListed(String host, int port) {
-        String suffix = ":" + port;
-        return settings.allowedHosts().stream().anyMatch(entry -> {
-            // An address of IPv6 has a port only after brackets.
-            boolean hasPort =
-                    entry.endsWith(suffix) && (entry.startsWith("[") || entry.indexOf(':') == entry.lastIndexOf(':'));
-            return canonical(hasPort ? entry.substring(0, entry.length() - suffix.length()) : entry)
-                    .equals(canonical(host));
-        });
-    }
-
-    private static String canonical(String host) {
-        try {
-            return InetAddress.ofLiteral(host).getHostAddress();
-        } catch (IllegalArgumentException name) {
-            return host.toLowerCase(Locale.ROOT);
-        }
+        return hosts.address(url, resolved);
     }
 
     private static SynapException refused(String message) {

@@ -4,8 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.command.Request;
 import io.synap.analysis.store.LogStore;
 import io.synap.analysis.store.Source;
-import java.net.URI;
-import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -111,20 +109,7 @@ final class Definition {
         String wanted =
                 "url must be like http://host:port/path or https://host/path, without a user; send credentials in"
                         + " headers";
-        try {
-            URI url = new URI(text);
-            boolean isHttp = "http".equalsIgnoreCase(url.getScheme()) || "https".equalsIgnoreCase(url.getScheme());
-            if (isHttp
-                    && url.getHost() != null
-                    && url.getRawUserInfo() == null
-                    && url.getPort() != 0
-                    && url.getPort() <= PORT_MAX) {
-                return url.toASCIIString();
-            }
-        } catch (URISyntaxException malformed) {
-            throw Request.invalid(wanted);
-        }
-        throw Request.invalid(wanted);
+        return AllowedHosts.url(text).orElseThrow(() -> Request.invalid(wanted));
     }
 
     private static Map<String, String> headers(Request request) {

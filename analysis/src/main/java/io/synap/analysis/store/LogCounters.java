@@ -60,6 +60,8 @@ public final class LogCounters {
     /** 1 while the index cannot write. */
     public final AtomicLong indexPaused = new AtomicLong();
 
+    public final AlertCounters alerts = new AlertCounters();
+
     public LogCounters() {
         for (Problem each : Problem.values()) {
             problems.put(each, new LongAdder());

@@ -15,8 +15,11 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * An entry with its pattern. An event in the records of a project has those of one {@link Batch}. Immutable.
@@ -27,6 +30,9 @@ import java.util.TreeSet;
 public record LogRecord(Entry entry, String patternId, String template, StreamLabels sent) {
     /** The type of the event. */
     public static final String TYPE = "records";
+
+    /** The field of an event with the indexes of those records with which a pattern has begun, separated by commas. */
+    public static final String FIRST = "first";
 
     /** The attribute with the template, as in OpenTelemetry. */
     public static final String TEMPLATE = "log.record.template";
@@ -61,6 +67,14 @@ public record LogRecord(Entry entry, String patternId, String template, StreamLa
             record.write(json, before[0]);
             before[0] = record.sent;
         });
+    }
+
+    /** The indexes in the field {@link #FIRST}. */
+    public static Set<Integer> firstOfPatterns(RoomEvent<byte[]> event) {
+        String first = event.fields().get(FIRST);
+        return first == null
+                ? Set.of()
+                : Stream.of(first.split(",", -1)).map(Integer::valueOf).collect(Collectors.toSet());
     }
 
     public static List<LogRecord> decode(byte[] data) {

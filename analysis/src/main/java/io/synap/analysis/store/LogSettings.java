@@ -25,6 +25,7 @@ import java.util.Map;
 public record LogSettings(
         int workerThreads,
         MeaningSettings meaning,
+        NotificationSettings notifications,
         long memoryBytesMax,
         IndexSettings index,
         Duration retention,

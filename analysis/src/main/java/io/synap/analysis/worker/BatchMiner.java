@@ -13,6 +13,7 @@ import io.synap.analysis.store.StreamLabels;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.StringJoiner;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +25,9 @@ final class BatchMiner {
 
     final List<LogRecord> records = new ArrayList<>();
     final Tally tally = new Tally();
+
+    /** The indexes of the records with which a pattern has begun, separated by commas. */
+    final StringJoiner firstOfPatterns = new StringJoiner(",");
 
     private final Batch batch;
     private final long receivedMillis;
@@ -88,6 +92,9 @@ final class BatchMiner {
     private void mine(Entry entry, StreamLabels sent) {
         try {
             PatternBook.Mined pattern = add(patterns, "", entry, receivedMillis);
+            if (patterns.wasFirst()) {
+                firstOfPatterns.add(Integer.toString(records.size()));
+            }
             records.add(new LogRecord(entry, pattern.id(), pattern.template(), sent));
         } catch (RuntimeException | StackOverflowError failure) {
             failed(entry, sent, failure);

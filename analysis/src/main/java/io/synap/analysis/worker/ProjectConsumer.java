@@ -194,7 +194,8 @@ final class ProjectConsumer {
         BatchMiner miner = new BatchMiner(batch, receivedMillis, source, patterns, counters);
         miner.mine();
         if (!miner.records.isEmpty()) {
-            publish(batch, event.streamId(), miner.records);
+            // While the records are mined again, known patterns have no entries.
+            publish(batch, event.streamId(), miner.records, remineOffset < 0 ? miner.firstOfPatterns.toString() : "");
         }
         source.processed(batch, miner.tally, receivedMillis);
         total.add(miner.tally);
@@ -209,9 +210,9 @@ final class ProjectConsumer {
         }
     }
 
-    private void publish(Batch batch, String streamId, List<LogRecord> records) {
+    private void publish(Batch batch, String streamId, List<LogRecord> records, String first) {
         try {
-            append(batch, streamId, records);
+            append(batch, streamId, records, first);
         } catch (SynapClientException failure) {
             if (!failure.is(ErrorCode.MESSAGE_TOO_LARGE)) {
                 throw failure;
@@ -223,18 +224,22 @@ final class ProjectConsumer {
                     records.stream()
                             .map(each ->
                                     new LogRecord(Entry.unparsed(each.entry().body()), each.patternId(), ""))
-                            .toList());
+                            .toList(),
+                    first);
         }
     }
 
-    private void append(Batch batch, String streamId, List<LogRecord> records) {
+    private void append(Batch batch, String streamId, List<LogRecord> records, String first) {
         NewEvent<byte[]> event = NewEvent.of(LogRecord.encode(records))
                 .type(LogRecord.TYPE)
                 .source(batch.source())
                 .field(LogRecord.TIMES, LogRecord.timesOf(records, part(streamId, 0)))
                 .streamId(streamId);
         // An earlier consumer has appended them if the id is too small.
-        ProjectRooms.unless(ErrorCode.EVENT_ID_TOO_SMALL, () -> rooms.rooms().publish(rooms.records(), event));
+        ProjectRooms.unless(
+                ErrorCode.EVENT_ID_TOO_SMALL,
+                () -> rooms.rooms()
+                        .publish(rooms.records(), first.isEmpty() ? event : event.field(LogRecord.FIRST, first)));
     }
 
     private void apply(Control control, RoomEvent<byte[]> event) {

@@ -1,10 +1,12 @@
 package io.synap.analysis.source;
 
+import io.synap.analysis.logql.Lines;
 import io.synap.analysis.parse.Received;
 import io.synap.analysis.store.AnalysisSettings;
 import io.synap.analysis.store.IndexSettings;
 import io.synap.analysis.store.LogSettings;
 import io.synap.analysis.store.MeaningSettings;
+import io.synap.analysis.store.NotificationSettings;
 import io.synap.analysis.store.Problem;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -34,6 +36,7 @@ final class FakeProject implements Destination {
         return new Allowed(new LogSettings(
                 0,
                 new MeaningSettings("", 0),
+                NotificationSettings.NONE,
                 0,
                 new IndexSettings(Optional.empty(), 0, Duration.ZERO),
                 Duration.ZERO,

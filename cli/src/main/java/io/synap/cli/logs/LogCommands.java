@@ -45,6 +45,7 @@ public final class LogCommands {
         logs.add(ClassCommands.group());
         AnomalyCommands.addTo(logs);
         Searching.addTo(logs);
+        logs.add(AlertCommands.group());
         logs.add(PatternCommands.group()).add(SourceCommands.group()).add(files());
         Columns counts = new Columns()
                 .column("source")

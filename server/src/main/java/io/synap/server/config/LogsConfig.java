@@ -123,4 +123,47 @@ public record LogsConfig(
                 pattern = "[^\\s/@]+",
                 form = "a list of hosts, such as [logs.example.com, 10.0.0.7:8080]",
                 about = "Hosts that sources may poll; [] allows none.")
-        List<String> allowedHosts) {}
+        List<String> allowedHosts,
+
+        @Setting(
+                value = "[]",
+                pattern = "[^\\s/@]+",
+                form = "a list of hosts, such as [hooks.example.com, 10.0.0.7:8080]",
+                about = "Hosts that the webhooks of alerts may call; [] allows none.")
+        List<String> webhookHosts,
+
+        @Setting(
+                value = "[]",
+                pattern = "(\\*|[^\\s@*]+)@[^\\s@*]+",
+                form = "a list of addresses, such as [ops@example.com, '*@example.org']",
+                about = "Addresses to which alerts may be sent; *@DOMAIN allows a domain, and [] none.")
+        List<String> mailRecipients,
+
+        @Setting(value = "auto", about = "SMTP server for the e-mail of alerts; auto sends none.")
+        Optional<String> smtpHost,
+
+        @Setting(value = "587", range = "1..65535", about = "Port of the SMTP server.")
+        int smtpPort,
+
+        @Setting(
+                value = "starttls",
+                pattern = "starttls|tls|none",
+                form = "starttls, tls or none",
+                about = "Encryption for the SMTP server: starttls, which the server must offer, tls or none.")
+        String smtpTls,
+
+        @Setting(value = "auto", about = "PEM file with the authorities of the SMTP server; auto trusts those of Java.")
+        Optional<String> smtpCaFile,
+
+        @Setting(value = "auto", about = "User at the SMTP server; auto does not log in.")
+        Optional<String> smtpUser,
+
+        @Setting(value = "auto", about = "File with the password of that user; auto has none.")
+        Optional<String> smtpPasswordFile,
+
+        @Setting(
+                value = "synap@localhost",
+                pattern = "[A-Za-z0-9._+=-]+@[A-Za-z0-9.-]+",
+                form = "a plain address, such as synap@example.com",
+                about = "Sender of the e-mail of alerts.")
+        String smtpFrom) {}

@@ -40,6 +40,7 @@ record ApiExample(
                     "queues",
                     "rooms",
                     "logs",
+                    "alerts",
                     "log-classes",
                     "logs-analyses",
                     "loki",

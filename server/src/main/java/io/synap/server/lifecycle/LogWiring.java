@@ -4,6 +4,7 @@ import io.synap.analysis.store.AnalysisSettings;
 import io.synap.analysis.store.IndexSettings;
 import io.synap.analysis.store.LogSettings;
 import io.synap.analysis.store.MeaningSettings;
+import io.synap.analysis.store.NotificationSettings;
 import io.synap.analysis.tail.Tails;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
@@ -15,6 +16,7 @@ import io.synap.server.config.LogsConfig;
 import io.synap.server.embedded.EmbeddedEdge;
 import io.synap.server.family.Services;
 import io.synap.server.node.Node;
+import io.synap.server.source.NotificationNetwork;
 import io.synap.server.source.SourceNetwork;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,6 +45,7 @@ public final class LogWiring implements AutoCloseable {
                 config.enabled(),
                 settings(config, node.budget().familiesMaxBytes(), data),
                 network,
+                new NotificationNetwork(network, config),
                 config.uploadsMax(),
                 this::client);
     }
@@ -58,6 +61,10 @@ public final class LogWiring implements AutoCloseable {
                 new MeaningSettings(
                         config.modelFolder().orElse(""),
                         Math.min(config.vectorBytesMax(), Runtime.getRuntime().maxMemory() / 5)),
+                new NotificationSettings(
+                        config.webhookHosts(),
+                        config.mailRecipients(),
+                        config.smtpHost().isPresent()),
                 Math.min(config.memoryBytesMax(), Runtime.getRuntime().maxMemory() / 8 * 3),
                 new IndexSettings(
                         data.map(folder -> folder.resolve("log-index")),

@@ -19,8 +19,9 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
-/** One GET for a part of a body. Confined to one event loop after its start. */
+/** One GET for a part of a body, or one POST. Confined to one event loop after its start. */
 final class Download {
     private static final int OK = 200;
     private static final int PARTIAL = 206;
@@ -37,12 +38,17 @@ final class Download {
     }
 
     CompletableFuture<Response> start(
-            Vertx vertx, HttpClient client, URI url, InetAddress address, Map<String, String> headers) {
+            Vertx vertx,
+            HttpClient client,
+            URI url,
+            InetAddress address,
+            Map<String, String> headers,
+            @Nullable Buffer posted) {
         boolean secure = url.getScheme().equalsIgnoreCase("https");
         int port = Network.port(url);
         // The host is for the header and the certificate only.
         RequestOptions options = new RequestOptions()
-                .setMethod(HttpMethod.GET)
+                .setMethod(posted == null ? HttpMethod.GET : HttpMethod.POST)
                 .setServer(SocketAddress.inetSocketAddress(port, address.getHostAddress()))
                 .setHost(url.getHost())
                 .setPort(port)
@@ -61,7 +67,7 @@ final class Download {
                             (response, failure) -> request.connection().close());
                     // Without a handler, Vert.x writes each failure to the log.
                     request.connection().exceptionHandler(this::fail);
-                    return request.send().onSuccess(this::receive);
+                    return (posted == null ? request.send() : request.send(posted)).onSuccess(this::receive);
                 })
                 .onFailure(this::fail));
         return result;
@@ -80,7 +86,9 @@ final class Download {
 
     private void receive(HttpClientResponse response) {
         response.exceptionHandler(this::fail);
-        if (response.statusCode() == PARTIAL) {
+        if (bytesMax == 0) {
+            finish(response, false);
+        } else if (response.statusCode() == PARTIAL) {
             skipped = from;
             if (!String.valueOf(response.getHeader("content-range")).startsWith("bytes " + from + "-")) {
                 result.completeExceptionally(

@@ -5,6 +5,7 @@ import io.synap.server.node.ConnectionLimit;
 import io.synap.server.node.Node;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.PoolOptions;
@@ -98,7 +99,17 @@ public final class SourceNetwork implements Network, AutoCloseable {
     public CompletableFuture<Response> get(
             URI url, InetAddress address, Map<String, String> headers, long from, int bytesMax) {
         Web used = web();
-        return new Download(from, bytesMax).start(used.vertx(), used.client(), url, address, headers);
+        return new Download(from, bytesMax).start(used.vertx(), used.client(), url, address, headers, null);
+    }
+
+    /** As {@link #get}; the answer has no body. */
+    CompletableFuture<Response> post(URI url, InetAddress address, Map<String, String> headers, Buffer body) {
+        Web used = web();
+        return new Download(0, 0).start(used.vertx(), used.client(), url, address, headers, body);
+    }
+
+    Vertx vertx() {
+        return web().vertx();
     }
 
     private synchronized Web web() {

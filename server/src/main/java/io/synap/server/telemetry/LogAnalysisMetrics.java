@@ -1,5 +1,6 @@
 package io.synap.server.telemetry;
 
+import io.synap.analysis.store.AlertCounters;
 import io.synap.analysis.store.LogCounters;
 import java.util.List;
 import java.util.Map;
@@ -63,10 +64,25 @@ public final class LogAnalysisMetrics implements MetricSource {
                 "logs_backlog_age_seconds",
                 "Age of the oldest input that is not processed.",
                 points -> points.add(counters.backlogAgeMillis.get() / 1e3));
+        collectAlerts(to);
         to.gauge("logs_sources", "Sources that listen or read, and those that cannot, by state.", points -> {
             points.add(counters.runningSources, "state", "running");
             points.add(counters.failingSources, "state", "failing");
         });
+    }
+
+    private void collectAlerts(MetricFamilies to) {
+        AlertCounters alerts = counters.alerts;
+        to.counter("logs_alert_evaluations_total", "Evaluations of alert rules, by result.", points -> {
+            points.add(alerts.evaluations, "result", "ok");
+            points.add(alerts.failedEvaluations, "result", "failed");
+        });
+        to.counter("logs_notifications_total", "Attempts to deliver a notification, by result.", points -> {
+            points.add(alerts.delivered, "result", "delivered");
+            points.add(alerts.failedDeliveries, "result", "failed");
+        });
+        gauge(to, "notifications_waiting", "Notifications in the queues of channels.", alerts.waiting);
+        gauge(to, "notification_dead_letters", "Notifications that channels have given up.", alerts.deadLetters);
     }
 
     private static void count(MetricFamilies to, String name, String help, LongAdder value) {

@@ -112,7 +112,16 @@ class SettingsTest {
                 List.of(),
                 List.of(),
                 Map.of(),
-                List.of());
+                List.of(),
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                587,
+                "starttls",
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                "synap@localhost");
     }
 
     private static TlsConfig defaultTls() {
@@ -318,6 +327,15 @@ class SettingsTest {
         others.put("logs.allowed_ports", "[514, 5140-5149]");
         others.put("logs.allowed_folders", "[/var/log]");
         others.put("logs.commands", "{app-journal: journalctl -f}");
+        others.put("logs.webhook_hosts", "[127.0.0.1:8080]");
+        others.put("logs.mail_recipients", "[ops@example.com]");
+        others.put("logs.smtp_host", "127.0.0.1");
+        others.put("logs.smtp_port", "465");
+        others.put("logs.smtp_tls", "tls");
+        others.put("logs.smtp_ca_file", "ca.crt");
+        others.put("logs.smtp_user", "ada");
+        others.put("logs.smtp_password_file", "password");
+        others.put("logs.smtp_from", "ada@example.com");
         others.put("logs.allowed_hosts", "[127.0.0.1:8080]");
     }
 

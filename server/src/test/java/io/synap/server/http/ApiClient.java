@@ -28,6 +28,7 @@ final class ApiClient implements AutoCloseable {
             ".*/projects/.* .(took|backlog.*|records.*|sources.*)|.*/logs .data.source|.*/multi-log .entries.record_id",
             ".*/search/index .node_bytes",
             ".*/analyses.* .(performance|metadata.kept).*",
+            ".*/alerts/dry-run .*(summary|timestamp)|.*/alerts/.*/test .status",
             ".*/(replication|cluster) .(history|operations|port|primary.\\w+_(port|bytes)|term|feature_level)"));
 
     /** A number above this is a time. */

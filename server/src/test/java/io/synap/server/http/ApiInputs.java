@@ -116,7 +116,10 @@ final class ApiInputs {
                 all.add(field.change().apply(null));
             }
             boolean isText = field.type().equals("string");
-            if (field.given() && !field.type().isEmpty() && (!isText || fields.contains(field))) {
+            if (field.given()
+                    && !field.type().isEmpty()
+                    && !field.type().equals("number")
+                    && (!isText || fields.contains(field))) {
                 all.add(field.change().apply(NODES.numberNode(0.5)));
             }
             if (field.schema().has("enum")) {

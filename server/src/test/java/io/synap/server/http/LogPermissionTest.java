@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -155,6 +156,21 @@ class LogPermissionTest {
         }
         assertThat(ask(key("logs:team-*", "configure"), "POST /api/v1/projects", "{\"name\":\"Team A\"}"))
                 .startsWith("201");
+    }
+
+    @Test
+    void aChannelNeedsTheRightToWriteItsRoom() {
+        String create = "POST /api/v1/projects/mine/alerts/channels";
+        String channel = "{\"id\":\"ops\",\"type\":\"room\",\"room\":\"told\"}";
+        Function<String, String> withRoom = actions -> lab.key(
+                List.of(Grant.of("logs:mine", List.of("*")), Grant.of("stream:told", List.of(actions.split(" ", -1)))),
+                0);
+
+        assertThat(ask(withRoom.apply("read"), create, channel)).contains("write on stream:told");
+        assertThat(ask(withRoom.apply("write"), create, channel)).contains("configure on stream:told");
+        assertThat(ask(withRoom.apply("write configure"), create, channel)).startsWith("201");
+        assertThat(ask(mine, "PUT /api/v1/projects/mine/alerts/channels/ops", "{\"room\":\"other\"}"))
+                .startsWith("403");
     }
 
     @Test

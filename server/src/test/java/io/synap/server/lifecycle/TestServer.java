@@ -41,7 +41,7 @@ public final class TestServer {
         return Objects.requireNonNull(server.storage().persistence()).log();
     }
 
-    static SynapServer start(SynapConfig config, Clock clock) throws IOException {
+    public static SynapServer start(SynapConfig config, Clock clock) throws IOException {
         return start(LoadedConfig.of(config), clock, List.of(), TracingWiring.start(System.getenv()));
     }
 

@@ -23,6 +23,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -84,7 +85,7 @@ public final class LogServer implements AutoCloseable {
         static final LogServer SERVER = start();
     }
 
-    private LogServer(List<String> sets) throws IOException {
+    private LogServer(Clock clock, List<String> sets) throws IOException {
         folder = Folders.temporary("logs").toRealPath();
         List<String> all = new ArrayList<>(List.of(
                 "http.port=0",
@@ -98,7 +99,7 @@ public final class LogServer implements AutoCloseable {
                 "logs.commands={hello: echo hello, fail: 'false', script: sh " + folder.resolve("script.sh") + "}"));
         all.addAll(sets);
         Path file = Files.writeString(Folders.temporary("logs-config").resolve("config.yml"), "");
-        server = TestServer.start(SynapConfig.load(file, Map.of(), all));
+        server = TestServer.start(SynapConfig.load(file, Map.of(), all), clock);
         port = Integer.parseInt(server.describe().replaceFirst(".*http=127.0.0.1:(\\d+).*", "$1"));
         client = SynapClient.over(server.transport(), new ClientOptions());
     }
@@ -110,8 +111,13 @@ public final class LogServer implements AutoCloseable {
 
     /** A further server, for a test that needs other settings such as {@code logs.worker_threads=0}, or a restart. */
     public static LogServer start(String... sets) {
+        return start(Clock.systemUTC(), sets);
+    }
+
+    /** The same with another wall clock. */
+    public static LogServer start(Clock clock, String... sets) {
         try {
-            return new LogServer(List.of(sets));
+            return new LogServer(clock, List.of(sets));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

@@ -32,7 +32,7 @@ class ShipperProgramsTest {
     @TempDir
     private Path folder;
 
-    private static Path program(String name) {
+    static Path program(String name) {
         Optional<Path> found = Stream.of((System.getenv("PATH") + ":/usr/sbin").split(File.pathSeparator, -1))
                 .map(each -> Path.of(each, name))
                 .filter(Files::isExecutable)

@@ -2,8 +2,12 @@ package io.synap.server.call.logs;
 
 import io.synap.analysis.command.Request;
 import io.synap.analysis.command.Right;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
 import io.synap.server.completion.Completions;
 import io.synap.server.completion.Requester;
+import io.synap.server.node.Access;
 import io.synap.server.security.Domain;
 import io.synap.server.security.Identity;
 import io.synap.server.security.Permission;
@@ -17,7 +21,7 @@ import java.util.Map;
  *
  * @param subject the project of the command; empty if it has none
  */
-record LogCaller(Identity identity, Requester by, String subject, Completions.Reports reports)
+record LogCaller(Identity identity, Requester by, String subject, Completions.Reports reports, Access access)
         implements Request.Caller {
     @Override
     public boolean may(Right right, String project) {
@@ -43,6 +47,18 @@ record LogCaller(Identity identity, Requester by, String subject, Completions.Re
     public void requireRoom(String room) {
         if (!identity.rights().allow(Domain.STREAM, Permission.READ, room.getBytes(StandardCharsets.UTF_8))) {
             throw Rights.missing(Domain.STREAM, Permission.READ, Fields.shorten(room));
+        }
+    }
+
+    @Override
+    public void requireTargetRoom(Right right, String room) {
+        byte[] name = room.getBytes(StandardCharsets.UTF_8);
+        if (!identity.rights().allow(Domain.STREAM, permission(right), name)) {
+            throw Rights.missing(Domain.STREAM, permission(right), Fields.shorten(room));
+        }
+        access.ensureWritable(Bytes.of(name));
+        if (Requester.isRoom(name)) {
+            throw new SynapException(ErrorCode.NO_PERMISSION, "the rooms of users and requests belong to the server");
         }
     }
 

@@ -163,7 +163,7 @@ public final class LogCalls {
             throw Fields.invalid("field 'project' must be a string");
         }
         Requester by = command.right() == Right.READ ? Requester.NOBODY : call.checkedRequester();
-        LogCaller caller = new LogCaller(call.identity(), by, project.asText(""), reports);
+        LogCaller caller = new LogCaller(call.identity(), by, project.asText(""), reports, access);
         if (project.isTextual()) {
             caller.require(command.right(), project.textValue());
         }

@@ -4,6 +4,7 @@ import io.synap.analysis.LogAnalysis;
 import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.Reply;
 import io.synap.analysis.command.Request;
+import io.synap.analysis.notification.Outside;
 import io.synap.analysis.report.AnalysisCommands;
 import io.synap.analysis.report.AnalysisId;
 import io.synap.analysis.report.Notice;
@@ -52,6 +53,7 @@ public final class LogService implements AutoCloseable {
     private final boolean enabled;
     private final LogSettings settings;
     private final Network network;
+    private final Outside outside;
     private final Supplier<SynapClient> clients;
     private final LogCounters counters = new LogCounters();
     private final HandlerPools pools;
@@ -75,12 +77,14 @@ public final class LogService implements AutoCloseable {
             boolean enabled,
             LogSettings settings,
             Network network,
+            Outside outside,
             int uploadsMax,
             Supplier<SynapClient> clients) {
         this.node = node;
         this.enabled = enabled;
         this.settings = settings;
         this.network = network;
+        this.outside = outside;
         this.clients = clients;
         this.pools = new HandlerPools(uploadsMax);
         changes.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
@@ -153,7 +157,7 @@ public final class LogService implements AutoCloseable {
         if (present == null) {
             SynapClient own = clients.get();
             client = own;
-            present = new LogAnalysis(own, settings, network, counters, node.clock());
+            present = new LogAnalysis(own, settings, network, outside, counters, node.clock());
             analysis = present;
         }
         // Another node may have written in the meantime, so what the worker has loaded is void.

@@ -111,21 +111,30 @@ class CatalogueTest {
         kv.unwatch                   watch
         kv.watch                     watch
         limit.take                   limit take
+        logs.alert_history           logs alerts history
         logs.analysis_metrics        logs analyses metrics
         logs.bottlenecks             logs bottlenecks
         logs.classify                logs classes test
         logs.compare_analyses        logs analyses compare
         logs.correct_pattern         logs classes correct
+        logs.create_alert_rule       logs alerts rules create
+        logs.create_channel          logs alerts channels create
         logs.create_project          logs projects create
         logs.create_search           logs searches create
+        logs.create_silence          logs alerts silences create
         logs.create_source           logs sources create
+        logs.delete_alert_rule       logs alerts rules delete
         logs.delete_analysis         logs analyses delete
+        logs.delete_channel          logs alerts channels delete
         logs.delete_file             logs files delete
         logs.delete_project          logs projects delete
         logs.delete_search           logs searches delete
+        logs.delete_silence          logs alerts silences delete
         logs.delete_source           logs sources delete
         logs.find_patterns           logs patterns find
+        logs.get_alert_rule          logs alerts rules show
         logs.get_analysis            logs analyses show
+        logs.get_channel             logs alerts channels show
         logs.get_file                logs files show
         logs.get_pattern             logs patterns show
         logs.get_project             logs projects show
@@ -135,16 +144,23 @@ class CatalogueTest {
         logs.histogram               logs histogram
         logs.index_status            logs index
         logs.ingest                  logs send
+        logs.list_alert_rules        logs alerts rules list
+        logs.list_alerts             logs alerts list
         logs.list_all_records        logs read
         logs.list_analyses           logs analyses list
+        logs.list_channels           logs alerts channels list
         logs.list_corrections        logs classes corrections
+        logs.list_dead_notifications logs alerts channels dead
         logs.list_files              logs files list
         logs.list_patterns           logs patterns list
         logs.list_projects           logs projects list
         logs.list_records            logs read
         logs.list_searches           logs searches list
+        logs.list_silences           logs alerts silences list
         logs.list_sources            logs sources list
         logs.merge_patterns          logs patterns merge
+        logs.purge_dead_notifications logs alerts channels purge
+        logs.redrive_notifications   logs alerts channels redrive
         logs.remine                  logs patterns remine
         logs.restore_project         logs projects restore
         logs.run_search              logs searches run
@@ -157,10 +173,14 @@ class CatalogueTest {
         logs.stop_source             logs sources stop
         logs.subscribe               logs tail
         logs.subscribe_analyses      logs analyses watch
+        logs.test_channel            logs alerts channels test
         logs.top_values              logs top
+        logs.try_alert_rule          logs alerts rules try
         logs.undo_correction         logs classes undo
         logs.undo_split              logs patterns split
         logs.unsubscribe             logs tail
+        logs.update_alert_rule       logs alerts rules change
+        logs.update_channel          logs alerts channels change
         logs.update_pattern          logs patterns name
         logs.update_project          logs projects change
         logs.update_search           logs searches change

@@ -1,0 +1,123 @@
+package io.synap.analysis.alert;
+
+import io.synap.analysis.index.LogIndex;
+import io.synap.analysis.logql.Line;
+import io.synap.analysis.logql.Lines;
+import io.synap.analysis.logql.LogQl;
+import io.synap.analysis.logql.MetricResult;
+import io.synap.analysis.logql.Series;
+import io.synap.analysis.logql.Steps;
+import io.synap.analysis.loki.IndexedLines;
+import io.synap.analysis.notification.Finding;
+import io.synap.analysis.store.LogStore;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/** A metric query in LogQL with a threshold; each series is a group. Confined to one thread at a time, which may wait. */
+final class QueryCondition implements Condition {
+    private static final Duration TIME_MAX = Duration.ofSeconds(5);
+    private static final long NANOS = 1_000_000;
+    private static final int STEPS_MAX = 200;
+
+    /** A search waits so long for the index. */
+    private static final long INDEX_WAIT_MILLIS = 1000;
+
+    /** Any time will do to find out what a query reads. */
+    private static final long PROBE_NANOS = 4_000_000_000_000_000_000L;
+
+    private static final Pattern QUOTED = Pattern.compile("\"(?:\\\\.|[^\"\\\\])*+\"|`[^`]*`");
+
+    private final LogStore store;
+    private final LogIndex index;
+    private final String project;
+    private final Trigger trigger;
+    private final LogQl query;
+
+    /** Whether too few lines can make it hold. */
+    private final boolean watchesLack;
+
+    private long shortestRangeMillis = Long.MAX_VALUE;
+    private long reachMillis;
+    private boolean hasTimedOut;
+
+    /** @throws SynapException INVALID_ARGUMENT */
+    QueryCondition(LogStore store, LogIndex index, String project, Trigger trigger) {
+        this.store = store;
+        this.index = index;
+        this.project = project;
+        this.trigger = trigger;
+        query = LogQl.parse(trigger.query());
+        boolean holdsWithoutLines = query.metrics(this::probe, Steps.at(PROBE_NANOS)).series().stream()
+                .anyMatch(series -> holds(series.value(0)));
+        watchesLack = holdsWithoutLines
+                || List.of("lt", "lte", "eq").contains(trigger.operator())
+                || QUOTED.matcher(trigger.query()).replaceAll("").contains("<");
+    }
+
+    private boolean probe(Lines.Scan scan, Lines.Order order, Predicate<Line> reader) {
+        shortestRangeMillis = Math.min(shortestRangeMillis, Math.ceilDiv(scan.toNanos() - scan.fromNanos(), NANOS));
+        reachMillis = Math.max(reachMillis, Math.ceilDiv(PROBE_NANOS - scan.fromNanos(), NANOS));
+        return true;
+    }
+
+    private boolean holds(double value) {
+        double threshold = trigger.threshold();
+        return switch (trigger.operator()) {
+            case "gt" -> value > threshold;
+            case "gte" -> value >= threshold;
+            case "lt" -> value < threshold;
+            case "lte" -> value <= threshold;
+            case "eq" -> value == threshold;
+            default -> value < threshold || value > threshold;
+        };
+    }
+
+    @Override
+    public Optional<Outcome> evaluate(Moment moment) {
+        if (index.lag(project).millis() > trigger.delayMs() + INDEX_WAIT_MILLIS) {
+            return Optional.empty();
+        }
+        long end = moment.millis() - trigger.delayMs();
+        IndexedLines lines = new IndexedLines(store, index, project, TIME_MAX);
+        long start = System.nanoTime();
+        MetricResult result = query.metrics(
+                lines, steps(end, watchesLack || hasTimedOut ? 0 : moment.millis() - moment.lastMillis()));
+        hasTimedOut = System.nanoTime() - start > TIME_MAX.toNanos();
+        if (result.isPartial()) {
+            throw new SynapException(ErrorCode.LIMIT_REACHED, String.join(" ", lines.warnings()));
+        }
+        List<Finding> findings = new ArrayList<>();
+        for (Series series : result.series()) {
+            SortedMap<String, String> labels = Finding.bounded(series.labels());
+            if (!watchesLack || moment.trustsLack(labels, end - reachMillis)) {
+                IntStream.range(0, result.steps().count())
+                        .filter(step -> series.has(step) && holds(series.value(step)))
+                        .max()
+                        .ifPresent(step -> findings.add(finding(labels, series.value(step))));
+            }
+        }
+        return Optional.of(Outcome.limited(findings, moment));
+    }
+
+    /** Their ranges cover the time since the last evaluation, so that a burst between two evaluations counts. */
+    private Steps steps(long endMillis, long spanMillis) {
+        long step = Math.max(1, Math.min(spanMillis, shortestRangeMillis));
+        long count = Math.clamp(Math.ceilDiv(spanMillis, step), 1, STEPS_MAX);
+        return Steps.of((endMillis - (count - 1) * step) * NANOS, endMillis * NANOS, step * NANOS);
+    }
+
+    private Finding finding(SortedMap<String, String> labels, double value) {
+        String summary = "the query gives " + Condition.number(value) + " (" + trigger.operator() + " "
+                + Condition.number(trigger.threshold()) + ")";
+        // JSON has no infinity.
+        return new Finding(labels, Math.clamp(value, -Double.MAX_VALUE, Double.MAX_VALUE), summary, "");
+    }
+}

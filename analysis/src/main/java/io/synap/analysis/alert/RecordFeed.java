@@ -1,0 +1,102 @@
+package io.synap.analysis.alert;
+
+import io.synap.analysis.records.RecordQuery;
+import io.synap.analysis.records.RecordQuery.Found;
+import io.synap.analysis.records.Selection;
+import io.synap.analysis.store.Json;
+import io.synap.analysis.store.LogRecord;
+import io.synap.analysis.store.LogStore;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The records of a project that the worker has committed at one moment. Confined to one thread, which may wait. */
+final class RecordFeed {
+    private static final Logger LOG = LoggerFactory.getLogger(RecordFeed.class);
+
+    /** @param firstOfPatterns those of the records with which a pattern has begun */
+    record Event(long offset, List<Found> records, List<Found> firstOfPatterns) {}
+
+    private final LogStore store;
+    private final ProjectRooms rooms;
+    private final boolean isRefusing;
+    private final boolean hasBacklog;
+    private final RoomInfo records;
+    private long untilMillis;
+
+    RecordFeed(LogStore store, ProjectRooms rooms) {
+        this.store = store;
+        this.rooms = rooms;
+        // In this order: what has left the input is among the records.
+        long now = store.clock().millis();
+        List<RoomEvent<byte[]>> waiting = rooms.rooms()
+                .read(rooms.input(), ReadOptions.from(From.first()).limit(1))
+                .events();
+        hasBacklog = !waiting.isEmpty();
+        untilMillis = hasBacklog ? Math.min(now, ProjectRooms.receivedMillis(waiting.getFirst())) : now;
+        isRefusing = hasBacklog && rooms.backlog().bytes() >= store.settings().backlogBytesMax() / 2;
+        records = rooms.rooms().info(rooms.records());
+    }
+
+    /** All lines that were received before this time are committed, and {@link #read} has passed them on. */
+    long untilMillis() {
+        return untilMillis;
+    }
+
+    /** Whether the backlog is so large that senders may have been refused. */
+    boolean isRefusing() {
+        return isRefusing;
+    }
+
+    /** The retention has removed the records before it. */
+    long firstOffset() {
+        return records.firstOffset();
+    }
+
+    long endOffset() {
+        return records.nextOffset();
+    }
+
+    /** Passes on at least one event if there is one. Returns false if {@code progress} has ended the reading. */
+    boolean read(From from, Consumer<Event> reader, Selection.Progress progress) {
+        RecordQuery all = new RecordQuery(store, rooms.project(), Json.MAPPER.createObjectNode());
+        Iterator<RoomEvent<byte[]>> events = rooms.events(rooms.records(), from).iterator();
+        for (boolean isFirst = true; events.hasNext(); isFirst = false) {
+            RoomEvent<byte[]> event = events.next();
+            long received = ProjectRooms.receivedMillis(event);
+            if (event.offset() >= endOffset() || (hasBacklog && received >= untilMillis)) {
+                break;
+            }
+            if (!isFirst && !progress.goesOn(0)) {
+                untilMillis = Math.min(untilMillis, received);
+                return false;
+            }
+            reader.accept(decode(all, event));
+        }
+        return true;
+    }
+
+    private static Event decode(RecordQuery all, RoomEvent<byte[]> event) {
+        try {
+            List<Found> found = all.matching(event).stream()
+                    .filter(each -> !each.entry().continuation())
+                    .toList();
+            Set<Integer> first = LogRecord.firstOfPatterns(event);
+            return new Event(
+                    event.offset(),
+                    found,
+                    found.stream().filter(each -> first.contains(each.index())).toList());
+        } catch (RuntimeException unreadable) {
+            LOG.warn("alert rules skip the event {}, because it cannot be read: {}", event.id(), unreadable.toString());
+            return new Event(event.offset(), List.of(), List.of());
+        }
+    }
+}

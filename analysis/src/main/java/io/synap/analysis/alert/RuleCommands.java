@@ -1,0 +1,292 @@
+package io.synap.analysis.alert;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.command.Handler;
+import io.synap.analysis.command.Listing;
+import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.Reply;
+import io.synap.analysis.command.Request;
+import io.synap.analysis.command.Right;
+import io.synap.analysis.notification.Channels;
+import io.synap.analysis.notification.Given;
+import io.synap.analysis.notification.NotificationCommands;
+import io.synap.analysis.notification.Tracker;
+import io.synap.analysis.pattern.StoredPatterns;
+import io.synap.analysis.store.Catalogue;
+import io.synap.analysis.store.Json;
+import io.synap.analysis.store.LogStore;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.room.RoomSettings;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Creates, lists, changes, tries and deletes the rules of a project, and lists their alerts. Thread-safe. */
+final class RuleCommands {
+    private static final int RULES_MAX = 1000;
+    private static final int ALL_RULES_MAX = 5000;
+
+    private static final String ALL = NotificationCommands.ALERTS + "/rules";
+    private static final String ONE = ALL + "/{id}";
+    private static final String NAMED = "project:string id:string";
+    private static final String SETTINGS = " name?:string pattern_id?:string level?:string filters?:object"
+            + " group_by?:array window_ms?:integer threshold?:number sensitivity?:string query?:string operator?:string"
+            + " delay_ms?:integer interval_ms?:integer for_ms?:integer cooldown_ms?:integer severity?:string"
+            + " labels?:object channels?:array enabled?:boolean";
+    private static final String SHOWN = NAMED + " type:string" + SETTINGS + " created_ms:integer updated_ms:integer"
+            + " state:string firing:integer pending:integer groups_max:integer groups_omitted:integer"
+            + " last_evaluation_ms?:integer evaluated_until_ms?:integer last_error?:string";
+
+    private record Row(Rule rule, RuleState.Status status, String error, int groupsMax) {
+        String state() {
+            if (!rule.enabled()) {
+                return "disabled";
+            }
+            return Stream.of(Tracker.FIRING, Tracker.PENDING)
+                    .filter(each -> status.with(each).findAny().isPresent())
+                    .findFirst()
+                    .orElse(error.isEmpty() ? "ok" : "failing");
+        }
+    }
+
+    private record Active(
+            String rule,
+            String severity,
+            String status,
+            Map<String, String> labels,
+            double value,
+            String summary,
+            String example,
+            long startedMs,
+            @Nullable String suppressed) {}
+
+    private static final Listing<Row> FIELDS = Listing.<Row>of(
+                    "id", row -> row.rule().id())
+            .text("name", row -> row.rule().origin().name())
+            .text("type", row -> row.rule().trigger().type().text())
+            .text("severity", row -> row.rule().origin().severity())
+            .text("state", Row::state)
+            .text("last_error", Row::error)
+            .time("created_ms", row -> row.rule().createdMs())
+            .searching("id", "name");
+
+    private static final Listing<Active> ACTIVE_FIELDS = Listing.<Active>of("id", row -> row.rule() + row.labels())
+            .text("rule", Active::rule)
+            .text("severity", Active::severity)
+            .text("status", Active::status)
+            .text("summary", Active::summary)
+            .text("suppressed", Active::suppressed)
+            .time("started_ms", Active::startedMs)
+            .attributes((row, name) -> row.labels().getOrDefault(name, ""))
+            .searching("id", "summary")
+            .orderedBy("started_ms", true);
+
+    private static final LogCommand CREATE = LogCommand.of(
+                    "logs.create_alert_rule", Right.CONFIGURE, "Creates an alert rule.")
+            .at("POST", ALL)
+            .takes(NAMED + " type:string" + SETTINGS)
+            .answers(SHOWN)
+            .status(201);
+    private static final LogCommand LIST =
+            FIELDS.declare(LogCommand.of("logs.list_alert_rules", Right.READ, "Lists the alert rules of a project.")
+                    .at("GET", ALL)
+                    .takes("project:string"));
+    private static final LogCommand GET = LogCommand.of(
+                    "logs.get_alert_rule", Right.READ, "Shows an alert rule with its state.")
+            .at("GET", ONE)
+            .takes(NAMED)
+            .answers(SHOWN);
+    private static final LogCommand UPDATE = LogCommand.of(
+                    "logs.update_alert_rule",
+                    Right.CONFIGURE,
+                    "Changes those settings of an alert rule that are given.")
+            .at("PUT", ONE)
+            .takes(NAMED + " type?:string" + SETTINGS)
+            .answers(SHOWN);
+    private static final LogCommand DELETE = LogCommand.of(
+                    "logs.delete_alert_rule", Right.CONFIGURE, "Deletes an alert rule, and resolves its alerts.")
+            .at("DELETE", ONE)
+            .takes(NAMED)
+            .answers("id:string deleted:boolean");
+    private static final LogCommand TRY = LogCommand.of(
+                    "logs.try_alert_rule", Right.READ, "Shows what an alert rule would send, and stores nothing.")
+            .at("POST", NotificationCommands.ALERTS + "/dry-run")
+            .takes("project:string id?:string type?:string" + SETTINGS)
+            .answers(DryRun.SHOWN);
+    private static final LogCommand ACTIVE = ACTIVE_FIELDS.declare(
+            LogCommand.of("logs.list_alerts", Right.READ, "Lists the alerts that are pending or firing.")
+                    .at("GET", NotificationCommands.ALERTS)
+                    .takes("project:string"));
+
+    static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE, TRY, ACTIVE);
+
+    private final LogStore store;
+    private final Catalogue catalogue;
+    private final Alerts alerts;
+    private final Channels channels;
+
+    RuleCommands(LogStore store, Alerts alerts, Channels channels) {
+        this.store = store;
+        this.catalogue = store.catalogue();
+        this.alerts = alerts;
+        this.channels = channels;
+    }
+
+    Map<LogCommand, Handler> handlers() {
+        return Map.ofEntries(
+                Map.entry(CREATE, request -> save(request, () -> unused(request))),
+                Map.entry(LIST, request -> FIELDS.answer(request, rows(request.project()), RuleCommands::json)),
+                Map.entry(GET, request -> show(named(request))),
+                Map.entry(UPDATE, request -> save(request, () -> named(request))),
+                Map.entry(DELETE, this::delete),
+                Map.entry(TRY, this::dryRun),
+                Map.entry(ACTIVE, this::active));
+    }
+
+    private Rule named(Request request) {
+        String id = request.text("id");
+        return catalogue
+                .find(Rule.KIND, catalogue.project(request.project()).id(), id)
+                .orElseThrow(
+                        () -> new SynapException(ErrorCode.RULE_NOT_FOUND, "the project has no rule '" + id + "'"));
+    }
+
+    private Rule unused(Request request) {
+        String id = LogStore.checkId("rule", request.text("id"));
+        Given.checkFree(catalogue, Rule.KIND, request.project(), id, RULES_MAX, ALL_RULES_MAX);
+        return Rule.blank(request, id, store.clock().millis());
+    }
+
+    /** It can read all patterns, so it must not hold up the catalogue. */
+    private void checkPattern(Request request) {
+        String pattern = request.text(Trigger.PATTERN_ID, "");
+        if (!pattern.isEmpty()) {
+            var _ = new StoredPatterns(store.rooms(request.project())).details(StoredPatterns.checkId(pattern));
+        }
+    }
+
+    private Rule changed(Rule before, Request request) {
+        ProjectRooms rooms = store.rooms(request.project());
+        Rule rule = before.with(
+                request,
+                store.clock().millis(),
+                rooms.rooms().info(rooms.records()).nextOffset());
+        rule.origin().channels().forEach(id -> channels.require(request.project(), id));
+        if (!rule.trigger().type().readsRecords()) {
+            var _ = alerts.condition(rule);
+        }
+        return rule;
+    }
+
+    private Reply save(Request request, Supplier<Rule> before) {
+        checkPattern(request);
+        Rule saved;
+        try {
+            saved = catalogue.exclusively(() -> {
+                Rule rule = changed(before.get(), request);
+                store.client()
+                        .rooms()
+                        .blocking()
+                        .getOrCreate(
+                                RuleState.room(request.project()),
+                                RoomSettings.unchanged().compactByKey(true));
+                catalogue.put(Rule.KIND, request.project(), rule.id(), rule);
+                return rule;
+            });
+        } catch (SynapClientException unknown) {
+            // The rule can be stored nevertheless.
+            alerts.changed(request.project());
+            throw unknown;
+        }
+        alerts.changed(request.project());
+        return show(saved);
+    }
+
+    private Reply delete(Request request) {
+        Rule rule = named(request);
+        catalogue.remove(Rule.KIND, request.project(), rule.id());
+        alerts.changed(request.project());
+        return Reply.of(Map.of("id", rule.id(), "deleted", true));
+    }
+
+    private Reply dryRun(Request request) {
+        checkPattern(request);
+        // With a type the request is a whole rule, as for its creation.
+        Rule before = request.has("type") || !request.has("id")
+                ? Rule.blank(
+                        request,
+                        LogStore.checkId("rule", request.text("id", "dry-run")),
+                        store.clock().millis())
+                : named(request);
+        int rules = catalogue.list(Rule.KIND, request.project()).size();
+        return Reply.of(DryRun.of(
+                store, alerts, changed(before, request), Alerts.groupsOfRule(alerts.groupsOfProject(), rules)));
+    }
+
+    private Reply active(Request request) {
+        Stream<Active> all = rows(request.project())
+                .flatMap(row -> row.status().alerts().stream()
+                        .filter(alert -> !alert.status().equals(Tracker.RESOLVED))
+                        .map(alert -> new Active(
+                                row.rule().id(),
+                                row.rule().origin().severity(),
+                                alert.status(),
+                                alert.finding().labels(),
+                                alert.finding().value(),
+                                alert.finding().summary(),
+                                alert.finding().example(),
+                                alert.startedMs(),
+                                alert.suppressed())));
+        return ACTIVE_FIELDS.answer(request, all, row -> row);
+    }
+
+    private Stream<Row> rows(String project) {
+        List<Rule> rules = catalogue.list(Rule.KIND, catalogue.project(project).id());
+        return rules.stream().map(rowsOf(project, rules.size()));
+    }
+
+    private Function<Rule, Row> rowsOf(String project, int rules) {
+        Map<String, RuleState.Status> statuses = alerts.statuses(project);
+        String error = alerts.error(project);
+        int groupsMax = Alerts.groupsOfRule(alerts.groupsOfProject(), rules);
+        return rule -> {
+            RuleState.Status status = statuses.getOrDefault(rule.id(), RuleState.Status.NONE);
+            return new Row(rule, status, error.isEmpty() ? status.error() : error, groupsMax);
+        };
+    }
+
+    private Reply show(Rule rule) {
+        String project = rule.origin().project();
+        return Reply.of(json(
+                rowsOf(project, catalogue.list(Rule.KIND, project).size()).apply(rule)));
+    }
+
+    private static ObjectNode json(Row row) {
+        Rule rule = row.rule();
+        RuleState.Status status = row.status();
+        ObjectNode json = Json.MAPPER.valueToTree(rule.origin());
+        json.put("type", rule.trigger().type().text())
+                .setAll(Json.MAPPER
+                        .<ObjectNode>valueToTree(rule.trigger())
+                        .retain(rule.trigger().type().arguments()));
+        json.put("interval_ms", rule.intervalMs())
+                .put("enabled", rule.enabled())
+                .put("created_ms", rule.createdMs())
+                .put("updated_ms", rule.updatedMs())
+                .put("state", row.state())
+                .put("firing", status.with(Tracker.FIRING).count())
+                .put("pending", status.with(Tracker.PENDING).count())
+                .put("groups_max", row.groupsMax())
+                .put("groups_omitted", status.groupsOmitted());
+        if (status.evaluatedMs() != 0) {
+            json.put("last_evaluation_ms", status.evaluatedMs()).put("evaluated_until_ms", status.untilMs());
+        }
+        return row.error().isEmpty() ? json : json.put("last_error", row.error());
+    }
+}

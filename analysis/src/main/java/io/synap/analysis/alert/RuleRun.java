@@ -1,0 +1,184 @@
+package io.synap.analysis.alert;
+
+import io.synap.analysis.notification.Channels;
+import io.synap.analysis.notification.Finding;
+import io.synap.analysis.notification.Origin;
+import io.synap.analysis.notification.Report;
+import io.synap.analysis.notification.Silence;
+import io.synap.analysis.notification.Tracker;
+import io.synap.analysis.store.AlertCounters;
+import io.synap.analysis.store.Json;
+import io.synap.analysis.store.LogStore;
+import io.synap.client.codec.Codec;
+import io.synap.client.room.NewEvent;
+import io.synap.client.transport.Durability;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** One rule while it is evaluated. Confined to one thread at a time. After an exception it must not be used again. */
+final class RuleRun {
+    /** A restart reads the records of at most this time again. */
+    private static final long STORE_MILLIS = 60_000;
+
+    private final LogStore store;
+    private final Channels channels;
+    private final String room;
+
+    private Origin origin;
+
+    /** Null while the rule is disabled or deleted. */
+    private @Nullable Condition condition;
+
+    private long sinceMillis;
+    private long intervalMillis;
+    private long offset;
+    private List<RecordCondition.Group> storedGroups = List.of();
+    private boolean hasLostRecords;
+    private volatile RuleState.Status status = RuleState.Status.NONE;
+    private long dueMillis;
+
+    /** The offset of its stored state; -1 if it has none. */
+    private long storedAt = -1;
+
+    private long storedMillis;
+    private long storedOffset;
+
+    RuleRun(LogStore store, Channels channels, Origin origin) {
+        this.store = store;
+        this.channels = channels;
+        this.origin = origin;
+        this.room = RuleState.room(origin.project());
+    }
+
+    /** Continues from a stored state, and sends what that had to send. */
+    void restore(RuleState state, long at) {
+        sinceMillis = state.sinceMs();
+        offset = state.offset();
+        storedGroups = state.groups();
+        status = state.status();
+        storedAt = at;
+        storedOffset = offset;
+        if (state.outbox() != null) {
+            channels.publish(state.outbox());
+            write(null);
+        }
+    }
+
+    /** @param rule as the catalogue has it; null if it is deleted */
+    void follow(@Nullable Rule rule, Function<Rule, Condition> others) {
+        origin = rule == null ? origin : rule.origin();
+        if (rule == null || !rule.enabled()) {
+            condition = null;
+            storedGroups = List.of();
+            dueMillis = status.with(Tracker.RESOLVED).count() == status.alerts().size() ? Long.MAX_VALUE : 0;
+            return;
+        }
+        if (sinceMillis != rule.sinceMs()) {
+            sinceMillis = rule.sinceMs();
+            offset = rule.firstOffset();
+            storedGroups = List.of();
+            condition = null;
+        }
+        if (condition == null || intervalMillis != rule.intervalMs()) {
+            dueMillis = 0;
+        }
+        intervalMillis = rule.intervalMs();
+        if (condition == null) {
+            condition = rule.trigger().type().readsRecords()
+                    ? new RecordCondition(rule.trigger(), sinceMillis, storedGroups)
+                    : others.apply(rule);
+            storedGroups = List.of();
+        }
+    }
+
+    RuleState.Status status() {
+        return status;
+    }
+
+    /** When the next evaluation is; at once if the clock was set back. */
+    long dueMillis(long now) {
+        return dueMillis != Long.MAX_VALUE && dueMillis > now + intervalMillis ? now : dueMillis;
+    }
+
+    /** The next event of the records that it needs. */
+    long offset() {
+        return condition instanceof RecordCondition ? offset : Long.MAX_VALUE;
+    }
+
+    void skipTo(long firstOffset) {
+        if (offset() < firstOffset) {
+            offset = firstOffset;
+            hasLostRecords = true;
+        }
+    }
+
+    void add(RecordFeed.Event event, PatternIds patterns, int groupsMax) {
+        if (condition instanceof RecordCondition counts && event.offset() >= offset) {
+            counts.add(event, patterns, groupsMax);
+            offset = event.offset() + 1;
+        }
+    }
+
+    /** See {@link Condition.Moment} for the times. */
+    void evaluate(long untilMillis, long awakeMillis, int groupsMax, List<Silence> silences) {
+        long now = store.clock().millis();
+        dueMillis = condition == null ? Long.MAX_VALUE : now + intervalMillis;
+        RuleState.Status before = status;
+        Condition.Moment moment = new Condition.Moment(
+                untilMillis,
+                Math.max(before.untilMs(), sinceMillis),
+                awakeMillis,
+                before.labels(Tracker.FIRING),
+                groupsMax);
+        String error = hasLostRecords ? "the retention has removed records before the rule has read them" : "";
+        hasLostRecords = false;
+        Optional<Condition.Outcome> outcome = Optional.empty();
+        try {
+            outcome = condition == null ? Optional.of(new Condition.Outcome(List.of(), 0)) : condition.evaluate(moment);
+        } catch (RuntimeException failed) {
+            error = Finding.line(Objects.requireNonNullElse(failed.getMessage(), failed.toString()));
+        }
+        AlertCounters counters = store.counters().alerts;
+        (error.isEmpty() ? counters.evaluations : counters.failedEvaluations).increment();
+        if (outcome.isEmpty()) {
+            status = new RuleState.Status(before.alerts(), now, before.untilMs(), error, before.groupsOmitted());
+            return;
+        }
+        long omitted = outcome.get().omitted();
+        Tracker.Step step = Tracker.step(origin, before.alerts(), outcome.get().findings(), silences, untilMillis);
+        status = new RuleState.Status(step.alerts(), now, untilMillis, error, omitted);
+        if (!step.changes().isEmpty()) {
+            Report report = Report.of(now, origin, step.changes(), omitted);
+            write(report);
+            channels.publish(report);
+            write(null);
+        } else if (!status.labels(Tracker.PENDING).equals(before.labels(Tracker.PENDING))
+                || (now - storedMillis >= STORE_MILLIS && (offset != storedOffset || offset() == Long.MAX_VALUE))) {
+            write(null);
+        }
+    }
+
+    /** A report is on disk before anybody gets it. The queues are in the same log, so what follows them needs no wait. */
+    private void write(@Nullable Report outbox) {
+        List<RecordCondition.Group> groups =
+                condition instanceof RecordCondition counts ? counts.groups() : storedGroups;
+        RuleState state = new RuleState(origin, sinceMillis, offset, groups, status, outbox);
+        storedAt = (outbox == null ? store.client() : store.client().durable(Durability.DISK))
+                .rooms(Codec.bytes())
+                .blocking()
+                .publish(room, NewEvent.of(Json.write(state)).type("state").key(origin.id()))
+                .offset();
+        storedMillis = store.clock().millis();
+        storedOffset = offset;
+    }
+
+    /** Removes the state of a deleted rule. */
+    void remove() {
+        if (storedAt >= 0) {
+            store.client().rooms().blocking().remove(room, storedAt);
+        }
+    }
+}

@@ -1,0 +1,42 @@
+package io.synap.analysis.alert;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import io.synap.analysis.command.Request;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/** The kinds of condition, with the arguments that each takes. */
+enum RuleType {
+    PATTERN("pattern_id level filters group_by window_ms"),
+    RATE("pattern_id level filters group_by window_ms threshold"),
+    ABSENCE("pattern_id level filters group_by window_ms"),
+    ANOMALY("level window_ms sensitivity"),
+    QUERY("query operator threshold delay_ms");
+
+    private final String arguments;
+
+    RuleType(String arguments) {
+        this.arguments = arguments;
+    }
+
+    static RuleType of(String text) {
+        return Stream.of(values())
+                .filter(each -> each.text().equals(text))
+                .findFirst()
+                .orElseThrow(() -> Request.invalid("type must be pattern, rate, absence, anomaly or query"));
+    }
+
+    @JsonValue
+    String text() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    List<String> arguments() {
+        return List.of(arguments.split(" ", -1));
+    }
+
+    boolean readsRecords() {
+        return this != ANOMALY && this != QUERY;
+    }
+}

@@ -1,0 +1,122 @@
+package io.synap.analysis.notification;
+
+import io.synap.analysis.command.Request;
+import io.synap.analysis.source.AllowedHosts;
+import io.synap.analysis.store.Json;
+import io.synap.analysis.store.NotificationSettings;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.room.NewEvent;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
+
+/** Makes one attempt to deliver a notification, if the settings allow its destination. Thread-safe. */
+final class Sender {
+    /** For a name, and again for the answer. */
+    static final Duration WAIT_MAX = Duration.ofSeconds(15);
+
+    /** Without quotes, comments and blanks, so it is safe in a header and in a command of SMTP. */
+    private static final Pattern ADDRESS = Pattern.compile("[A-Za-z0-9._+=-]{1,64}@[A-Za-z0-9.-]{1,189}");
+
+    private final BiConsumer<String, NewEvent<byte[]>> rooms;
+    private final NotificationSettings settings;
+    private final AllowedHosts hosts;
+    private final Outside outside;
+    private final Clock clock;
+
+    /** @param rooms publishes an event to a room */
+    Sender(BiConsumer<String, NewEvent<byte[]>> rooms, NotificationSettings settings, Outside outside, Clock clock) {
+        this.rooms = rooms;
+        this.settings = settings;
+        this.hosts = new AllowedHosts("logs.webhook_hosts", settings.hosts(), ErrorCode.CHANNEL_REFUSED);
+        this.outside = outside;
+        this.clock = clock;
+    }
+
+    /** @throws SynapException CHANNEL_REFUSED, INVALID_ARGUMENT */
+    void check(Channel channel) {
+        switch (channel.type()) {
+            case Channel.ROOM -> {
+                if (channel.room().startsWith(ProjectRooms.PREFIX)) {
+                    throw refused("the rooms of log analysis take no notifications");
+                }
+            }
+            case Channel.WEBHOOK -> hosts.check(URI.create(channel.url()));
+            case Channel.EMAIL -> channel.to().forEach(this::checkRecipient);
+            default -> throw Request.invalid("type must be room, webhook or email");
+        }
+    }
+
+    private void checkRecipient(String address) {
+        if (!ADDRESS.matcher(address).matches()) {
+            throw Request.invalid("to must have plain addresses, such as ops@example.com");
+        }
+        if (!settings.mail()) {
+            throw refused("the server sends no e-mail, because logs.smtp_host is not set");
+        }
+        String domain = "*" + address.substring(address.indexOf('@'));
+        if (settings.recipients().stream()
+                .noneMatch(each -> each.equalsIgnoreCase(address) || each.equalsIgnoreCase(domain))) {
+            throw refused("logs.mail_recipients does not have " + address);
+        }
+    }
+
+    /**
+     * @param body a {@link Notification} as JSON
+     * @throws SynapException if a further attempt would be refused too
+     */
+    void send(Channel channel, byte[] body) throws IOException, InterruptedException {
+        check(channel);
+        Notification notification = Json.read(body, Notification.class);
+        switch (channel.type()) {
+            case Channel.WEBHOOK -> post(channel, notification.id(), body);
+            case Channel.EMAIL ->
+                await(outside.mail(notification.id(), channel.to(), notification.subject(), notification.text()));
+            default ->
+                rooms.accept(
+                        channel.room(),
+                        NewEvent.of(body).type(notification.type()).correlationId(notification.id()));
+        }
+    }
+
+    private void post(Channel channel, String id, byte[] body) throws IOException, InterruptedException {
+        URI url = URI.create(channel.url());
+        InetAddress address = hosts.address(url, await(outside.resolve(url.getHost())));
+        Map<String, String> headers =
+                Signature.headers(channel.secret(), id, clock.instant().getEpochSecond(), body);
+        int status = await(outside.post(url, address, headers, body));
+        if (status / 100 != 2) {
+            throw new IOException(
+                    "the receiver has answered " + status + (status / 100 == 3 ? "; redirects are not followed" : ""));
+        }
+    }
+
+    private static <T> T await(CompletableFuture<T> result) throws IOException, InterruptedException {
+        try {
+            return result.get(WAIT_MAX.toSeconds(), TimeUnit.SECONDS);
+        } catch (TimeoutException late) {
+            throw new IOException("no answer within " + WAIT_MAX.toSeconds() + " s", late);
+        } catch (ExecutionException failed) {
+            Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
+            throw new IOException(Objects.requireNonNullElse(cause.getMessage(), cause.toString()), failed);
+        } finally {
+            result.cancel(true);
+        }
+    }
+
+    private static SynapException refused(String message) {
+        return new SynapException(ErrorCode.CHANNEL_REFUSED, message);
+    }
+}

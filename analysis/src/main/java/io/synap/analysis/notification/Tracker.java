@@ -1,0 +1,102 @@
+package io.synap.analysis.notification;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The alerts of one {@link Origin}, from one evaluation to the next. It reads no clock. Stateless. */
+public final class Tracker {
+    public static final String PENDING = "pending";
+    public static final String FIRING = "firing";
+    public static final String RESOLVED = "resolved";
+
+    private static final String SILENCE = "silence";
+    private static final String COOLDOWN = "cooldown";
+
+    /** Resolved alerts that are kept for their cooldown, the latest first. */
+    private static final int COOLING_MAX = 200;
+
+    /**
+     * The state of a group.
+     *
+     * @param suppressed why its firing has not been notified; else null
+     * @param notifiedMs when a firing of this group was last notified; 0 for never
+     */
+    public record Alert(
+            String status,
+            Finding finding,
+            long startedMs,
+            @Nullable String suppressed,
+            long notifiedMs) {
+        Change change(String to) {
+            return new Change(
+                    to, finding.labels(), finding.value(), finding.summary(), finding.example(), startedMs, suppressed);
+        }
+    }
+
+    /** The alerts after an evaluation, and what has changed. */
+    public record Step(List<Alert> alerts, List<Change> changes) {}
+
+    private Tracker() {}
+
+    /**
+     * A firing alert is notified once, as soon as no silence and no cooldown prevent that. Its end is notified if its firing was,
+     * also during a silence, so that no receiver keeps it open.
+     *
+     * @param findings all groups for which the condition holds at this time
+     * @param silences those in force
+     */
+    public static Step step(
+            Origin origin, List<Alert> before, List<Finding> findings, List<Silence> silences, long millis) {
+        Map<Map<String, String>, Alert> ended = new LinkedHashMap<>();
+        before.forEach(alert -> ended.put(alert.finding().labels(), alert));
+        List<Alert> alerts = new ArrayList<>();
+        List<Change> changes = new ArrayList<>();
+        for (Finding finding : findings) {
+            Alert last = ended.remove(finding.labels());
+            if (last == null || last.status().equals(RESOLVED)) {
+                last = new Alert(PENDING, finding, millis, null, last == null ? 0 : last.notifiedMs());
+            }
+            Alert next = holding(origin, last, finding, silences, millis);
+            if (!next.status().equals(last.status()) || next.notifiedMs() != last.notifiedMs()) {
+                changes.add(next.change(FIRING));
+            }
+            alerts.add(next);
+        }
+        ended.values().stream()
+                .filter(alert -> alert.status().equals(FIRING))
+                .forEach(alert -> changes.add(alert.change(RESOLVED)));
+        ended.values().stream()
+                .filter(alert -> isCooling(origin, alert, millis))
+                .sorted(Comparator.comparingLong(Alert::notifiedMs).reversed())
+                .limit(COOLING_MAX)
+                .forEach(alert -> alerts.add(new Alert(
+                        RESOLVED,
+                        new Finding(alert.finding().labels(), 0, "", ""),
+                        alert.startedMs(),
+                        null,
+                        alert.notifiedMs())));
+        return new Step(alerts, changes);
+    }
+
+    private static Alert holding(Origin origin, Alert last, Finding finding, List<Silence> silences, long millis) {
+        boolean waits = last.status().equals(PENDING) && origin.forMs() > Math.max(0, millis - last.startedMs());
+        boolean isNotified = last.status().equals(FIRING) && last.suppressed() == null;
+        if (waits || isNotified) {
+            return new Alert(last.status(), finding, last.startedMs(), null, last.notifiedMs());
+        }
+        Map<String, String> labels = origin.labelsWith(finding.labels());
+        String suppressed = silences.stream().anyMatch(silence -> silence.matches(labels))
+                ? SILENCE
+                : isCooling(origin, last, millis) ? COOLDOWN : null;
+        return new Alert(
+                FIRING, finding, last.startedMs(), suppressed, suppressed == null ? millis : last.notifiedMs());
+    }
+
+    private static boolean isCooling(Origin origin, Alert alert, long millis) {
+        return alert.notifiedMs() != 0 && Math.max(0, millis - alert.notifiedMs()) < origin.cooldownMs();
+    }
+}

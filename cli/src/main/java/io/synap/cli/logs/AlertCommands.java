@@ -1,0 +1,182 @@
+package io.synap.cli.logs;
+
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.Parameter;
+import io.synap.cli.command.Printer;
+import io.synap.cli.output.Columns;
+import java.util.List;
+
+/** The commands on the alerts of a project: rules, channels and silences. Stateless. */
+final class AlertCommands {
+    private static final Parameter<String> PROJECT = LogCommands.PROJECT;
+    private static final Parameter<String> ID = Parameter.text("ID", "id", "");
+    private static final Printer OK = Printer.done("OK");
+    private static final Printer COUNT =
+            Printer.done(done -> Long.toString(done.get("count").integer()));
+
+    private static final Parameter<String> KIND = Parameter.choice(
+            "--type TYPE",
+            "type",
+            "pattern, rate, absence, anomaly or query.",
+            "pattern",
+            "rate",
+            "absence",
+            "anomaly",
+            "query");
+
+    private static final List<Parameter<?>> RULE = List.of(
+            Parameter.text("--name TEXT", "name", "Name for people."),
+            Parameter.text("--pattern ID", "pattern_id", "Only the records of this pattern."),
+            Parameter.text("--level LEVEL", "level", "Only records of at least this level."),
+            Parameter.pairs(
+                    "--filter NAME=VALUE", "filters", "Filter on records, such as source=web; can be repeated."),
+            Parameter.texts("--group-by LABEL", "group_by", "One alert for each value; can be repeated."),
+            Parameter.time("--window TIME", "window_ms", "Time over which the condition looks back."),
+            Parameter.decimal("--threshold NUMBER", "threshold", "Number with which the value is compared."),
+            Parameter.text("--query LOGQL", "query", "Metric query."),
+            Parameter.choice(
+                    "--operator WORD", "operator", "gt, gte, lt, lte, eq or ne.", "gt", "gte", "lt", "lte", "eq", "ne"),
+            Parameter.time("--delay TIME", "delay_ms", "How long a query waits for late lines."),
+            Parameter.time("--interval TIME", "interval_ms", "Time between evaluations."),
+            Parameter.time("--for TIME", "for_ms", "How long the condition must hold."),
+            Parameter.time("--cooldown TIME", "cooldown_ms", "Least time between notifications of a group."),
+            Parameter.choice(
+                    "--severity WORD", "severity", "info, warning or critical.", "info", "warning", "critical"),
+            Parameter.pairs("--label NAME=VALUE", "labels", "Label for receivers and silences; can be repeated."),
+            Parameter.texts("--channel ID", "channels", "Channel to notify; can be repeated."),
+            Parameter.bool("--enabled BOOLEAN", "enabled", "Whether it is evaluated."));
+
+    private static final List<Parameter<?>> CHANNEL = List.of(
+            Parameter.text("--room ROOM", "room", "Room that gets the events."),
+            Parameter.text("--url URL", "url", "Address of the webhook."),
+            Parameter.text("--secret SECRET", "secret", "Signs the webhook; by default the server makes one."),
+            Parameter.texts("--to ADDRESS", "to", "Recipient of the e-mail; can be repeated."),
+            Parameter.number("--attempts COUNT", "attempts_max", "Attempts until a notification is a dead letter."),
+            Parameter.time("--backoff TIME", "backoff_ms", "Pause after the first failed attempt."));
+
+    private AlertCommands() {}
+
+    static CommandGroup group() {
+        CommandGroup alerts = new CommandGroup("alerts", "Be notified of what happens in the logs.")
+                .add(rules())
+                .add(channels())
+                .add(silences());
+        alerts.command("list", "List the alerts that are pending or firing.", PROJECT, LogCommands.SEARCH)
+                .lists(
+                        "logs.list_alerts",
+                        new Columns()
+                                .column("rule")
+                                .column("status")
+                                .instant("started", "started_ms")
+                                .column("labels")
+                                .column("summary"));
+        alerts.command("history", "List when alerts have fired and were resolved.", PROJECT, LogCommands.SEARCH)
+                .lists(
+                        "logs.alert_history",
+                        new Columns()
+                                .instant("time", "time_ms")
+                                .column("rule")
+                                .column("status")
+                                .column("suppressed")
+                                .column("labels")
+                                .column("summary"));
+        return alerts;
+    }
+
+    private static CommandGroup rules() {
+        CommandGroup rules = new CommandGroup("rules", "Manage the conditions that are watched.");
+        rules.command("list", "List the rules of a project.", PROJECT, LogCommands.SEARCH)
+                .lists(
+                        "logs.list_alert_rules",
+                        new Columns()
+                                .column("id")
+                                .column("type")
+                                .column("state")
+                                .column("firing")
+                                .column("last_error"));
+        rules.command("create", "Create a rule.", PROJECT, ID, KIND.required())
+                .with(RULE)
+                .calls("logs.create_alert_rule", OK);
+        rules.command("show", "Show a rule with its state.", PROJECT, ID)
+                .calls("logs.get_alert_rule", Printer.result());
+        rules.command("change", "Change, enable or disable a rule.", PROJECT, ID)
+                .with(RULE)
+                .calls("logs.update_alert_rule", OK);
+        rules.command("delete", "Delete a rule, and resolve its alerts.", PROJECT, ID)
+                .calls("logs.delete_alert_rule", OK);
+        rules.command("try", "Show what a rule would send, without storing or sending anything.", PROJECT, KIND)
+                .with(Parameter.text("--rule ID", "id", "Start from this stored rule."))
+                .with(RULE)
+                .calls("logs.try_alert_rule", Printer.result());
+        return rules;
+    }
+
+    private static CommandGroup channels() {
+        CommandGroup channels = new CommandGroup("channels", "Manage where notifications go.");
+        channels.command("list", "List the channels of a project.", PROJECT, LogCommands.SEARCH)
+                .lists(
+                        "logs.list_channels",
+                        new Columns()
+                                .column("id")
+                                .column("type")
+                                .column("waiting")
+                                .column("dead_letters")
+                                .column("last_error"));
+        channels.command("create", "Create a channel. The secret of a webhook is shown only here.", PROJECT, ID)
+                .with(Parameter.choice("--type TYPE", "type", "room, webhook or email.", "room", "webhook", "email")
+                        .required())
+                .with(CHANNEL)
+                .calls(
+                        "logs.create_channel",
+                        Printer.done(made -> made.get("secret").textIfAny().orElse("OK")));
+        channels.command("show", "Show a channel with the state of its queue.", PROJECT, ID)
+                .calls("logs.get_channel", Printer.result());
+        channels.command("change", "Change a channel.", PROJECT, ID)
+                .with(CHANNEL)
+                .calls("logs.update_channel", OK);
+        channels.command("delete", "Delete a channel with its queue.", PROJECT, ID)
+                .calls("logs.delete_channel", OK);
+        channels.command("test", "Send a notification to a channel.", PROJECT, ID)
+                .calls("logs.test_channel", Printer.result());
+        channels.command("dead", "List what a channel has not delivered.", PROJECT, ID)
+                .lists(
+                        "logs.list_dead_notifications",
+                        new Columns()
+                                .column("message_id")
+                                .instant("died", "died_ms")
+                                .column("reason")
+                                .column("error"));
+        channels.command("redrive", "Send the dead letters of a channel again.", PROJECT, ID)
+                .with(Parameter.texts("--message ID", "message_ids", "Only this one; can be repeated."))
+                .calls("logs.redrive_notifications", COUNT);
+        channels.command("purge", "Delete the dead letters of a channel.", PROJECT, ID)
+                .calls("logs.purge_dead_notifications", COUNT);
+        return channels;
+    }
+
+    private static CommandGroup silences() {
+        CommandGroup silences = new CommandGroup("silences", "Hold back notifications for a time.");
+        silences.command("list", "List the silences of a project.", PROJECT, LogCommands.SEARCH)
+                .lists(
+                        "logs.list_silences",
+                        new Columns()
+                                .column("id")
+                                .column("state")
+                                .instant("ends", "ends_ms")
+                                .column("matchers")
+                                .column("comment"));
+        silences.command("create", "Create a silence, and print its id.", PROJECT)
+                .with(
+                        Parameter.pairs(
+                                "--match LABEL=VALUE", "matchers", "Only alerts with this label, such as rule=errors."),
+                        Parameter.time("--for TIME", "duration_ms", "How long it lasts.")
+                                .required(),
+                        Parameter.instant("--from TIME", "starts_ms", "When it starts."),
+                        Parameter.text("--comment TEXT", "comment", "Why it exists."))
+                .calls(
+                        "logs.create_silence",
+                        Printer.done(made -> made.get("id").text()));
+        silences.command("delete", "Delete a silence.", PROJECT, ID).calls("logs.delete_silence", OK);
+        return silences;
+    }
+}

@@ -1,0 +1,102 @@
+package io.synap.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.analysis.store.Json;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.SynapClient;
+import io.synap.client.room.From;
+import io.synap.server.Eventually;
+import io.synap.server.LongClusterSuite;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** SIGKILL of the leader while alerts fire: each group is notified, and with one id only. */
+class AlertCrashTest {
+    private static final int GROUPS = 15;
+
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    @TempDir
+    Path folder;
+
+    @AfterEach
+    void close() {
+        http.close();
+    }
+
+    @Test
+    @LongClusterSuite
+    void nextLeaderNotifiesEachGroupOnce() throws IOException {
+        try (ClusterProcesses cluster = new ClusterProcesses(folder)) {
+            ServerProcess first = cluster.get(cluster.awaitLeader());
+            assertThat(post(first, "", "{'id':'shop'}")).isEqualTo(201);
+            assertThat(post(first, "/shop/alerts/channels", "{'id':'c','type':'room','room':'told'}"))
+                    .isEqualTo(201);
+            assertThat(
+                            post(
+                                    first,
+                                    "/shop/alerts/rules",
+                                    "{'id':'r','type':'rate','threshold':0,'group_by':['n'],'interval_ms':1000,'window_ms':3600000,'channels':['c']}"))
+                    .isEqualTo(201);
+            for (int round = 0; round < 3; round++) {
+                ServerProcess leader = cluster.get(cluster.awaitLeader());
+                for (int n = round * GROUPS; n < (round + 1) * GROUPS; n++) {
+                    String line = "level=error msg=failed n=" + n;
+                    Eventually.untilAskingRarely(() -> post(leader, "/shop/logs", line) == 200);
+                    if (n % GROUPS == GROUPS / 2) {
+                        awaitGroups(leader, n + 1);
+                    }
+                }
+                leader.kill();
+                cluster.startMissing();
+            }
+            assertThat(awaitGroups(cluster.get(cluster.awaitLeader()), 3 * GROUPS)
+                            .values())
+                    .allMatch(ids -> ids.size() == 1);
+        }
+    }
+
+    /** The ids of the notifications of each group. */
+    private static Map<String, Set<String>> awaitGroups(ServerProcess server, int groups) {
+        Map<String, Set<String>> told = new HashMap<>();
+        try (SynapClient client = SynapClient.connect("127.0.0.1:" + server.httpPort())) {
+            Eventually.untilAskingRarely(() -> {
+                new ProjectRooms(client, "shop")
+                        .events("told", From.first())
+                        .map(event -> Json.read(event.value(), JsonNode.class))
+                        .forEach(each -> each.findValuesAsText("n")
+                                .forEach(n -> told.computeIfAbsent(n, group -> new HashSet<>())
+                                        .add(each.path("id").asText())));
+                return told.size() == groups;
+            });
+        }
+        return told;
+    }
+
+    /** The status; 0 if there is no answer. */
+    private int post(ServerProcess server, String path, String body) {
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + server.httpPort() + "/api/v1/projects" + path))
+                .timeout(Duration.ofSeconds(30))
+                .POST(HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
+                .build();
+        return http.sendAsync(request, HttpResponse.BodyHandlers.discarding())
+                .handle((reply, killed) -> reply == null ? 0 : reply.statusCode())
+                .join();
+    }
+}
