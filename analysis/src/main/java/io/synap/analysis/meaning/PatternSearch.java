@@ -110,7 +110,7 @@ public final class PatternSearch implements AutoCloseable {
             }
             missing += vector == null ? 1 : 0;
             double similarity = vector == null ? 0 : encoder.similarity(asked, vector);
-            ranking.add(pattern, text, similarity >= encoder.similarityMin() ? similarity : 0);
+            ranking.add(pattern, text, similarity >= encoder.similarityMin() ? similarity : 0, vector != null);
         }
         vectors.keepUsedSince(project, round);
         if (missing > 0 && isFilling.compareAndSet(false, true)) {

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 final class Ranking {
     /** @param matches how well it has each term of the question */
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
-    private record Candidate(PatternSummary pattern, double[] matches, long terms, double similarity) {}
+    private record Candidate(
+            PatternSummary pattern, double[] matches, long terms, double similarity, boolean hasVector) {}
 
     /** Of each of the two rankings. */
     static final int RANKS_MAX = 200;
@@ -42,14 +43,14 @@ final class Ranking {
     }
 
     /** @param similarity 0 if it has no vector, or nothing in common with the question */
-    void add(PatternSummary pattern, String text, double similarity) {
+    void add(PatternSummary pattern, String text, double similarity, boolean hasVector) {
         List<String> stems = Words.stems(text);
         double[] matches = question.matches(stems);
         Arrays.setAll(patternsWithTerm, i -> patternsWithTerm[i] + matches[i]);
         long own = stems.stream().filter(Vocabulary.ENGLISH::counts).count();
         patterns++;
         terms += own;
-        candidates.put(pattern.id(), new Candidate(pattern, matches, own, similarity));
+        candidates.put(pattern.id(), new Candidate(pattern, matches, own, similarity, hasVector));
         if (candidates.size() > 10 * RANKS_MAX) {
             // The weights of the terms are those of the patterns so far, which is a sample of thousands.
             List<Candidate> kept = new ArrayList<>(best(this::bm25));
@@ -66,8 +67,9 @@ final class Ranking {
                 .map(each -> {
                     Integer words = byWords.get(each.pattern().id());
                     Integer meaning = byMeaning.get(each.pattern().id());
-                    return new PatternSearch.Match(
-                            each.pattern(), share(words) + share(meaning), words, meaning, each.similarity());
+                    // A missing vector says nothing against a pattern.
+                    double score = share(words) + share(each.hasVector() ? meaning : words);
+                    return new PatternSearch.Match(each.pattern(), score, words, meaning, each.similarity());
                 })
                 .filter(each -> each.score() > 0)
                 .sorted(Comparator.comparingDouble(PatternSearch.Match::score)

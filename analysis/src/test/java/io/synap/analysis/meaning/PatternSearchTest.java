@@ -118,11 +118,12 @@ class PatternSearchTest {
         assertThat(found.patternsWithoutVector()).isEqualTo(found.patterns()).isEqualTo(patterns.size());
         assertThat(found.matches().getFirst())
                 .returns("disk", PatternSearch.Match::id)
+                .returns(1.0, PatternSearch.Match::score)
                 .returns(null, PatternSearch.Match::meaningRank);
         while (found.patternsWithoutVector() > 0) {
             found = search.find("a", "space", 5);
         }
-        assertThat(found.matches().getFirst().score()).isEqualTo(1);
+        assertThat(found.matches().getFirst().meaningRank()).isEqualTo(1);
     }
 
     @Test

@@ -39,25 +39,7 @@ final class PatternCommands {
                                 .column("severity")
                                 .column("name")
                                 .column("template"));
-        patterns.command(
-                        "find",
-                        "Find the patterns that answer a question.",
-                        PROJECT,
-                        Parameter.text("QUESTION", "question", ""),
-                        Parameter.number("--limit N", "limit", "The most patterns; default: 10."))
-                .calls(
-                        "logs.find_patterns",
-                        (run, found) -> LogCommands.print(
-                                run,
-                                found,
-                                List.of(Map.entry(
-                                        "matches",
-                                        new Columns()
-                                                .column("id")
-                                                .column("score")
-                                                .column("count")
-                                                .column("name")
-                                                .column("template")))));
+        addFind(patterns);
         patterns.command("show", "Show a pattern with its variables and examples.", PROJECT, ID)
                 .calls("logs.get_pattern", PatternCommands::print);
         patterns.command(
@@ -90,6 +72,28 @@ final class PatternCommands {
                 .calls("logs.remine", EDITED)
                 .confirm("Replace the counts of %s by those of its retained records?");
         return patterns;
+    }
+
+    private static void addFind(CommandGroup patterns) {
+        patterns.command(
+                        "find",
+                        "Find the patterns that answer a question.",
+                        PROJECT,
+                        Parameter.text("QUESTION", "question", ""),
+                        Parameter.number("--limit N", "limit", "The most patterns; default: 10."))
+                .calls(
+                        "logs.find_patterns",
+                        (run, found) -> LogCommands.print(
+                                run,
+                                found,
+                                List.of(Map.entry(
+                                        "matches",
+                                        new Columns()
+                                                .column("id")
+                                                .column("score")
+                                                .column("count")
+                                                .column("name")
+                                                .column("template")))));
     }
 
     private static int print(Invocation run, Value pattern) {
