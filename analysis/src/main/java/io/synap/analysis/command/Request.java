@@ -105,6 +105,13 @@ public record Request(ObjectNode arguments, Map<String, String> headers, InputSt
         return has(name) ? Field.millis(name, arguments.get(name).asText()) : otherwise;
     }
 
+    /** @throws SynapException INVALID_ARGUMENT, unless {@code from} is before {@code to} */
+    public void checkRange() {
+        if (time("from", Long.MIN_VALUE) >= time("to", Long.MAX_VALUE)) {
+            throw invalid("from must be before to");
+        }
+    }
+
     /** False if the request does not have it. */
     public boolean flag(String name) {
         return has(name)

@@ -38,6 +38,7 @@ public final class BottleneckCommands {
 
     private Reply find(Request request) {
         int limit = (int) request.integer("limit", LIMIT_DEFAULT, 1, Bottlenecks.SERIES_MAX);
+        request.checkRange();
         Selection selection = new Selection(store, request.project(), request.arguments());
         Bottlenecks bottlenecks = new Bottlenecks(selection.patterns());
         boolean isComplete = selection.forEach(bottlenecks::add, Selection.Progress.within(TIME_MAX));

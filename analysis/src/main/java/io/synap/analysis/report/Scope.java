@@ -42,9 +42,7 @@ record Scope(String file, String room, ObjectNode filters) {
             throw Request.invalid("the filters of an analysis have at most " + BYTES_MAX + " bytes");
         }
         var _ = RecordQuery.filter(filters);
-        if (request.time("from", Long.MIN_VALUE) >= request.time("to", Long.MAX_VALUE)) {
-            throw Request.invalid("from must be before to");
-        }
+        request.checkRange();
         if (request.has("file") && (request.has("room") || request.has("source"))) {
             throw Request.invalid("an analysis of a file has no room and no source");
         }

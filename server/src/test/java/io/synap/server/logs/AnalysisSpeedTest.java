@@ -3,27 +3,28 @@ package io.synap.server.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.Eventually;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.store.Json;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.RoomEvent;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Prints how fast analyses are, on a server that writes to disk. {@code -Dsynap.analyses=N} stores fewer than 100,000. */
+/** Prints how fast analyses are, on a server that writes to disk. */
 @EnabledIfSystemProperty(named = "synap.logs", matches = "measure")
 class AnalysisSpeedTest {
-    private static final int STORED = Integer.getInteger("synap.analyses", 100_000);
-    private static final int CLIENTS = 16;
+    private static final int STORED = 100_000;
 
     @TempDir
     Path data;
@@ -103,7 +104,7 @@ class AnalysisSpeedTest {
             oldest = analyses.of(Analyses.log(10, AnalysisSpeedTest::line))
                     .path("id")
                     .asText();
-            measure("running " + STORED + " analyses", 1, () -> fill(analyses));
+            assertThat(fill(analyses).has("result")).isTrue();
         }
         long stopped = System.nanoTime();
         try (LogServer server = start()) {
@@ -116,6 +117,10 @@ class AnalysisSpeedTest {
                     "a filter over all",
                     3,
                     () -> assertThat(analyses.list("name=n7").path("data")).hasSize(1));
+            measure(
+                    "one more is completed",
+                    20,
+                    () -> analyses.post("{'refresh':true,'wait':true}").ok());
             measure("one more is accepted", 20, () -> analyses.start("{'search':'cart','refresh':true}"));
             JsonNode page = analyses.list("status=completed&name__startswith=n&count=true");
             assertThat(page.at("/metadata/total").asLong()).isEqualTo(STORED);
@@ -125,20 +130,30 @@ class AnalysisSpeedTest {
         }
     }
 
+    /** Stores copies of the project's one analysis and its result, each with its own id and name. */
     private static JsonNode fill(Analyses analyses) {
-        AtomicInteger next = new AtomicInteger();
-        Runnable client = () -> {
-            for (int i = next.getAndIncrement(); i < STORED; i = next.getAndIncrement()) {
-                String request = "{'refresh':true,'wait':true,'name':'n" + i + "'}";
-                Eventually.until(() -> analyses.post(request).status() != 429);
+        ProjectRooms project = analyses.server().store().rooms(analyses.project());
+        BlockingRooms<byte[]> rooms = project.rooms();
+        ObjectNode state = Json.read(
+                rooms.read(project.analyses(), From.first()).events().getFirst().value(), ObjectNode.class);
+        List<RoomEvent<byte[]>> result =
+                rooms.read(project.results(), From.first()).events();
+        for (int next = 0; next < STORED; ) {
+            long offset = rooms.info(project.analyses()).nextOffset();
+            long resultOffset = rooms.info(project.results()).nextOffset();
+            List<NewEvent<byte[]>> states = new ArrayList<>();
+            List<NewEvent<byte[]>> results = new ArrayList<>();
+            for (; next < STORED && states.size() < 100; next++) {
+                String id = analyses.project() + "-" + (offset + states.size()) + "-00000000";
+                state.put("id", id).put("name", "n" + next).put("created_ms", System.currentTimeMillis());
+                state.withObject("/state/outcome").put("offset", resultOffset + results.size());
+                states.add(NewEvent.of(Json.write(state)).key(id));
+                results.add(NewEvent.of(result.getFirst().value()).key(id));
+                results.add(NewEvent.of(result.getLast().value()).key(id + "/inventory"));
             }
-        };
-        try (ExecutorService threads = Executors.newFixedThreadPool(CLIENTS)) {
-            Stream.generate(() -> CompletableFuture.runAsync(client, threads))
-                    .limit(CLIENTS)
-                    .toList()
-                    .forEach(CompletableFuture::join);
+            rooms.publishAll(project.results(), results);
+            rooms.publishAll(project.analyses(), states);
         }
-        return analyses.completed("{'refresh':true}");
+        return analyses.get(state.path("id").asText());
     }
 }
