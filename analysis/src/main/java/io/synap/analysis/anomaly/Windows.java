@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The windows of time in which counts are compared. Immutable.
  *
- * @param endMillis the end of what is known, in the last window
+ * @param endMillis the end of what is known, in the last window or later
  */
 record Windows(long startMillis, long widthMillis, int count, long endMillis, ZoneId zone) {
     static final long DAY_MILLIS = 86_400_000;
@@ -47,7 +47,9 @@ record Windows(long startMillis, long widthMillis, int count, long endMillis, Zo
         }
         long first = near.getFirst().firstMillis;
         long end = near.getLast().lastMillis + 1;
-        end = options.toMillis() == Long.MAX_VALUE ? end : Math.max(end, options.toMillis());
+        long known = options.toMillis() == Long.MAX_VALUE ? end : Math.max(end, options.toMillis());
+        // A long silence at the end must not make the windows too wide for the records.
+        end = Math.min(known, end + reach);
         long judged = end - Math.clamp(options.fromMillis(), first, end);
         long wanted = options.windowMillis() > 0
                 ? options.windowMillis()
@@ -61,7 +63,7 @@ record Windows(long startMillis, long widthMillis, int count, long endMillis, Zo
             limits.add("Only the last " + COUNT_MAX + " windows were examined for frequency and silence.");
             count = COUNT_MAX;
         }
-        return new Windows((last - count + 1) * width, width, (int) count, end, options.zone());
+        return new Windows((last - count + 1) * width, width, (int) count, known, options.zone());
     }
 
     private static Cell skip(List<Cell> cells, long records) {
@@ -80,7 +82,7 @@ record Windows(long startMillis, long widthMillis, int count, long endMillis, Zo
                 .orElse(DAY_MILLIS);
         long first = Math.floorDiv(startMillis, width);
         return new Windows(
-                first * width, width, (int) (Math.floorDiv(endMillis - 1, width) - first + 1), endMillis, zone);
+                first * width, width, (int) (Math.floorDiv(start(count) - 1, width) - first + 1), endMillis, zone);
     }
 
     long start(int window) {

@@ -13,10 +13,11 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Estimates how far the clocks of several sources differ. It keeps at most about 20 MB. Confined to one thread. */
+/** Estimates how far the clocks of several sources differ. It keeps at most about 25 MB. Confined to one thread. */
 final class Clocks {
     static final int SOURCES_MAX = 16;
     private static final int PLACES_MAX = 32_768;
+    private static final int PATTERNS_MAX = 2000;
 
     /** A source or a file of a project. */
     record Origin(String project, String source) {
@@ -36,11 +37,25 @@ final class Clocks {
         private final SharedIds ids = new SharedIds();
         private final Moments all = new Moments();
         private final Moments problems = new Moments();
+        /** When each pattern came first. These times are free of the rhythm of timers. */
+        private final Map<String, Long> firsts = new HashMap<>();
         /** The precision of its times. */
         private long stepMillis = 1000;
 
         private Clock(Origin origin) {
             this.origin = origin;
+        }
+
+        /** Sets of its times, in the order in which they are tried. */
+        private List<long[]> events() {
+            return List.of(
+                    problems.sorted(),
+                    all.sorted(),
+                    firsts.values().stream()
+                            .mapToLong(each -> each)
+                            .sorted()
+                            .distinct()
+                            .toArray());
         }
     }
 
@@ -70,6 +85,9 @@ final class Clocks {
         clock.stepMillis = millis % 1000 == 0 ? clock.stepMillis : 1;
         clock.ids.add(record.entry(), millis, idAttribute);
         add(clock.all, millis);
+        if (clock.firsts.size() < PATTERNS_MAX || clock.firsts.containsKey(record.patternId())) {
+            clock.firsts.merge(record.patternId(), millis, Math::min);
+        }
         if (Levels.of(record).compareTo(Level.WARN) >= 0) {
             add(clock.problems, millis);
         }
@@ -131,7 +149,12 @@ final class Clocks {
 
     private static @Nullable Skew byEvents(SharedEvents events, Clock base, Clock own) {
         long step = Math.max(base.stepMillis, own.stepMillis);
-        Skew skew = events.against(base.problems.sorted(), own.problems.sorted(), step);
-        return skew != null ? skew : events.against(base.all.sorted(), own.all.sorted(), step);
+        List<long[]> ofBase = base.events();
+        List<long[]> ofOwn = own.events();
+        Skew skew = null;
+        for (int i = 0; i < ofBase.size() && skew == null; i++) {
+            skew = events.against(ofBase.get(i), ofOwn.get(i), step);
+        }
+        return skew;
     }
 }

@@ -220,6 +220,26 @@ class AnomaliesTest {
     }
 
     @Test
+    void aLogThatEndedLongBeforeTheRangeIsSilent() {
+        log.usual(6 * HOUR, 1000, time -> 1);
+
+        assertThat(result(
+                                log,
+                                new Anomalies.Options(
+                                        Sensitivity.MEDIUM,
+                                        Anomalies.Options.DEFAULT.kinds(),
+                                        0,
+                                        "",
+                                        ZoneOffset.UTC,
+                                        START + 9 * DAY,
+                                        START + 10 * DAY,
+                                        10))
+                        .findings())
+                .extracting(each -> each.kind().text() + " " + each.source() + " " + each.patternId())
+                .containsExactly("silence app null");
+    }
+
+    @Test
     void aSilentSourceIsOneFinding() {
         log.usual(6 * HOUR, 1000, time -> 1).source = "db";
         log.usual(6 * HOUR, 500, time -> time / HOUR == 3 ? 0 : 1);

@@ -89,13 +89,28 @@ class ClocksTest {
         });
     }
 
-    @Test
-    void timersHaveNoSkew() {
+    private void addTimers() {
         for (long time = 0; time < 3 * HOUR; time += MINUTE) {
             add("app", time + log.random.nextInt(20), "tick");
             add("db", time + 7000 + log.random.nextInt(20), "tock");
         }
+    }
+
+    @Test
+    void timersHaveNoSkew() {
+        addTimers();
 
         assertThat(skew(log, "db")).isEqualTo(Skew.NONE);
+    }
+
+    @Test
+    void newPatternsShowASkewAmongTimers() {
+        addTimers();
+        log.at(0, 3 * HOUR, 5, time -> 1, time -> {
+            add("app", time, "phase " + time);
+            add("db", time + 17_250, "step " + time);
+        });
+
+        assertSkew("db", 17_250, "cross_correlation", 100);
     }
 }
