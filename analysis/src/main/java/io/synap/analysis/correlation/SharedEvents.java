@@ -43,7 +43,8 @@ final class SharedEvents {
                     Moments.onsets(own, 2 * width),
                     skewMillisMax + (SURROUNDINGS + 1) * width);
             Peak peak = peak(differences, width, NO_PEAK);
-            if (peak.score() > Math.max(1, best.score())) {
+            // A wider peak says less, so it must explain clearly more events.
+            if (peak.score() > Math.max(1, best.score()) && peak.count() - peak.background() > 1.3 * best.count()) {
                 Peak rival = peak(differences, width, peak);
                 best = rival.count() - rival.background() < (peak.count() - peak.background()) / 2
                                 || rival.score() < 0.5
