@@ -90,7 +90,7 @@ final class Ledger {
                             + limits.bytesMax() + " bytes (logs.analyses_bytes_max); delete some with hard=true");
         }
         if (use.count() == 0) {
-            // Not after the removal of the project has begun, which would leave the rooms behind.
+            // Not after the removal of the project has started, which would leave the rooms behind.
             var _ = store.catalogue().exclusively(() -> {
                 var _ = store.catalogue().project(project.project());
                 rooms.getOrCreate(project.results(), RoomSettings.unchanged().compactByKey(true));

@@ -11,19 +11,26 @@ import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
 import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryType;
+import java.lang.management.MemoryUsage;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Prints how fast analyses are, on a server that writes to disk. */
 @EnabledIfSystemProperty(named = "synap.logs", matches = "measure")
 class AnalysisSpeedTest {
+    private static final Logger LOG = LoggerFactory.getLogger(AnalysisSpeedTest.class);
     private static final int STORED = 100_000;
 
     @TempDir
@@ -43,13 +50,13 @@ class AnalysisSpeedTest {
         }
         double first = millis[0];
         Arrays.sort(millis);
-        System.out.printf(
+        LOG.warn(String.format(
                 Locale.ROOT,
-                "%s: first %.1f ms, median %.1f ms, p95 %.1f ms%n",
+                "%s: first %.1f ms, median %.1f ms, p95 %.1f ms",
                 what,
                 first,
                 millis[calls / 2],
-                millis[calls * 95 / 100]);
+                millis[calls * 95 / 100]));
         return millis[calls / 2];
     }
 
@@ -110,7 +117,7 @@ class AnalysisSpeedTest {
         try (LogServer server = start()) {
             Analyses analyses = new Analyses(server, project);
             assertThat(analyses.get(oldest).has("result")).isTrue();
-            System.out.println("restart and first result: " + (System.nanoTime() - stopped) / 1_000_000 + " ms");
+            LOG.warn("restart and first result: {} ms", (System.nanoTime() - stopped) / 1_000_000);
             measure("the oldest result", 200, () -> analyses.get(oldest));
             measure("the first page", 20, () -> analyses.list(""));
             measure(
@@ -124,9 +131,14 @@ class AnalysisSpeedTest {
             measure("one more is accepted", 20, () -> analyses.start("{'search':'cart','refresh':true}"));
             JsonNode page = analyses.list("status=completed&name__startswith=n&count=true");
             assertThat(page.at("/metadata/total").asLong()).isEqualTo(STORED);
-            System.gc();
-            long heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
-            System.out.println("kept " + page.at("/metadata/kept") + ", heap " + (heap >> 20) + " MB");
+            // What the last collection has left.
+            long heap = ManagementFactory.getMemoryPoolMXBeans().stream()
+                    .filter(pool -> pool.getType() == MemoryType.HEAP)
+                    .map(MemoryPoolMXBean::getCollectionUsage)
+                    .filter(Objects::nonNull)
+                    .mapToLong(MemoryUsage::getUsed)
+                    .sum();
+            LOG.warn("kept {}, heap {} MB", page.at("/metadata/kept"), heap >> 20);
         }
     }
 

@@ -49,7 +49,7 @@ class AnalysisCrashTest {
     }
 
     private BlockingQueue<JsonNode> notices(ServerProcess server) {
-        BlockingQueue<JsonNode> notices = new LinkedBlockingQueue<>();
+        BlockingQueue<JsonNode> notices = new LinkedBlockingQueue<>(10_000);
         WebSocket.Listener listener = new WebSocket.Listener() {
             private final StringBuilder parts = new StringBuilder();
 
