@@ -131,6 +131,9 @@ class CatalogueTest {
         logs.delete_search           logs searches delete
         logs.delete_silence          logs alerts silences delete
         logs.delete_source           logs sources delete
+        logs.find_anomalies          logs anomalies
+        logs.find_correlations       logs correlations
+        logs.find_error_correlations logs correlations
         logs.find_patterns           logs patterns find
         logs.get_alert_rule          logs alerts rules show
         logs.get_analysis            logs analyses show
@@ -159,6 +162,7 @@ class CatalogueTest {
         logs.list_silences           logs alerts silences list
         logs.list_sources            logs sources list
         logs.merge_patterns          logs patterns merge
+        logs.multi_log               logs timeline
         logs.purge_dead_notifications logs alerts channels purge
         logs.redrive_notifications   logs alerts channels redrive
         logs.remine                  logs patterns remine
