@@ -11,12 +11,16 @@ final class Entry {
     /** Nested keys and templates can make labels that are much larger than their line. */
     static final int PARSED_BYTES_MAX = 1 << 20;
 
+    /** The characters that all templates of a query can read and write for one line. This limits their memory and their time. */
+    private static final int TEMPLATE_CHARS_MAX = 2 << 20;
+
     private final long nanos;
     private String text;
     private Map<String, String> stream;
     private Map<String, String> metadata;
     private final Map<String, String> parsed = new HashMap<>();
     private long parsedBytes;
+    private long templateChars;
 
     Entry(Line line) {
         nanos = line.nanos();
@@ -85,6 +89,7 @@ final class Entry {
     void format(Map<String, Template> templates, Map<String, String> renames) {
         Entry before = new Entry(line());
         before.parsed.putAll(parsed);
+        before.templateChars = templateChars;
         renames.forEach((name, source) -> {
             String value = find(source);
             if (value != null) {
@@ -96,6 +101,16 @@ final class Entry {
                 .ifPresentOrElse(
                         value -> set(name, value),
                         () -> fail(before.get(Labels.ERROR), before.get(Labels.ERROR_DETAILS))));
+        templateChars = before.templateChars;
+    }
+
+    /** @throws IllegalArgumentException if the templates have handled too many characters */
+    void countTemplateChars(long chars) {
+        templateChars += chars;
+        if (templateChars > TEMPLATE_CHARS_MAX) {
+            throw new IllegalArgumentException(
+                    "the templates handle more than " + TEMPLATE_CHARS_MAX + " characters for this line");
+        }
     }
 
     boolean isFull() {

@@ -32,6 +32,7 @@ final class Evaluation {
                     "the query has too many series or samples: it needs more than " + (LogQl.MEMORY_BYTES_MAX >> 20)
                             + " MiB; use sum by (…) or keep to reduce the labels, a larger step, or a shorter range");
         }
+        lines.reserve(moreBytes);
     }
 
     void visit(int samples) {

@@ -70,6 +70,11 @@ public final class Labels {
     }
 
     static long bytes(String name, String value) {
-        return 96L + name.length() + value.length();
+        return 96 + bytes(name) + bytes(value);
+    }
+
+    /** A text with one character outside of Latin-1 takes two bytes for each. */
+    static long bytes(String text) {
+        return 2L * text.length();
     }
 }

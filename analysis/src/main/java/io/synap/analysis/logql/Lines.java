@@ -57,4 +57,7 @@ public interface Lines {
     default Counted count(Scan scan, long stepNanos, Set<String> labels, boolean needsBytes, Counter counter) {
         return Counted.DECLINED;
     }
+
+    /** Is told of the heap that the query takes until its end. It can refuse with an exception, which reaches the caller. */
+    default void reserve(long bytes) {}
 }

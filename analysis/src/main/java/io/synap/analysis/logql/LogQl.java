@@ -4,7 +4,9 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,8 +17,11 @@ public final class LogQl {
     /** The most series of a result, as in Loki. */
     public static final int SERIES_MAX = 500;
 
-    /** The heap that the lines or the series of one query can take, by an estimate. */
+    /** The heap that the series of one query can take, by an estimate. */
     static final long MEMORY_BYTES_MAX = 32 << 20;
+
+    /** The same for its lines. */
+    private static final long LINES_BYTES_MAX = 16 << 20;
 
     private final @Nullable Expression metric;
     private final List<Pipeline> pipelines;
@@ -65,6 +70,11 @@ public final class LogQl {
      * @param limit the most lines
      */
     public LogResult logs(Lines lines, long fromNanos, long toNanos, Lines.Order order, int limit) {
+        return logs(lines, fromNanos, toNanos, order, limit, 0);
+    }
+
+    /** @param intervalNanos the least distance between two lines of the result */
+    public LogResult logs(Lines lines, long fromNanos, long toNanos, Lines.Order order, int limit, long intervalNanos) {
         Pipeline pipeline = pipeline();
         if (toNanos < fromNanos) {
             throw refusal("end timestamp must not be before start time");
@@ -73,16 +83,29 @@ public final class LogQl {
             throw refusal("limit must be a positive value");
         }
         List<Line> found = new ArrayList<>();
+        Map<Map<String, String>, Map<String, String>> streams = new HashMap<>();
         long[] bytes = {0};
         boolean isWhole = lines.read(pipeline.scan(fromNanos, toNanos), order, stored -> {
-            Line line = pipeline.apply(stored);
+            boolean isSkipped = !found.isEmpty()
+                    && Math.abs(stored.nanos() - found.getLast().nanos()) < intervalNanos;
+            Line line = isSkipped ? null : pipeline.apply(stored);
             if (line != null) {
-                found.add(line);
-                bytes[0] += line.text().length() + Labels.bytes(line.metadata()) + Labels.bytes(line.parsed());
+                long more = Labels.bytes(line.text())
+                        + Labels.bytes(line.metadata())
+                        + Labels.bytes(line.parsed())
+                        + (streams.putIfAbsent(line.stream(), line.stream()) == null ? Labels.bytes(line.stream()) : 0);
+                lines.reserve(more);
+                bytes[0] += more;
+                found.add(new Line(
+                        line.nanos(),
+                        line.text(),
+                        streams.getOrDefault(line.stream(), line.stream()),
+                        line.metadata(),
+                        line.parsed()));
             }
-            return found.size() < limit && bytes[0] < MEMORY_BYTES_MAX;
+            return found.size() < limit && bytes[0] < LINES_BYTES_MAX;
         });
-        return new LogResult(found, !isWhole || (found.size() < limit && bytes[0] >= MEMORY_BYTES_MAX));
+        return new LogResult(found, !isWhole || (found.size() < limit && bytes[0] >= LINES_BYTES_MAX));
     }
 
     /** Runs a metric query: over a range with {@link Steps#of}, or for an instant with {@link Steps#at}. */

@@ -32,7 +32,9 @@ record Template(List<Term> terms) {
     String text(Scope scope) {
         StringBuilder text = new StringBuilder();
         for (Term term : terms) {
-            checkLength(text.append(Printing.text(term.value(scope))).length());
+            String part = Printing.text(term.value(scope));
+            scope.entry().countTemplateChars(part.length());
+            checkLength(text.append(part).length());
         }
         return text.toString();
     }

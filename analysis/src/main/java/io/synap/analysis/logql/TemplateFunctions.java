@@ -134,7 +134,10 @@ final class TemplateFunctions {
                 Template.checkLength(length);
                 values.add(value);
             }
-            return definition.body().apply(new Arguments(values));
+            scope.entry().countTemplateChars(length);
+            Object result = definition.body().apply(new Arguments(values));
+            scope.entry().countTemplateChars(result instanceof String text ? text.length() : 0);
+            return result;
         };
     }
 

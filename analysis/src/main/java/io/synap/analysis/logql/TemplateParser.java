@@ -4,6 +4,7 @@ import io.synap.analysis.logql.Template.Term;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -195,7 +196,11 @@ final class TemplateParser {
             return scope -> scope.variables().getOrDefault(word, "");
         }
         if (word.equals(".") || word.equals("$")) {
-            return scope -> scope.entry().line().labels();
+            return scope -> {
+                Map<String, String> labels = scope.entry().line().labels();
+                scope.entry().countTemplateChars(Labels.bytes(labels) / 2);
+                return labels;
+            };
         }
         String name = word.substring(word.indexOf('.') + 1);
         if (!(word.startsWith("$.") || (word.startsWith(".") && withs == 0)) || name.contains(".")) {

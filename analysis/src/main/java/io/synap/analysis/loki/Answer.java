@@ -26,11 +26,16 @@ final class Answer extends ByteArrayOutputStream {
                     "the answer has more than " + (BYTES_MAX >> 20) + " MB; lower limit, or increase step");
         }
         // The array grows by doubling.
-        if (!heap.take(2L * length)) {
-            throw new SynapException(ErrorCode.OVERLOADED, "the server has no memory for this answer; retry later");
-        }
-        takenBytes += 2L * length;
+        reserve(2L * length);
         super.write(bytes, from, length);
+    }
+
+    /** Takes heap until the answer is closed. */
+    void reserve(long bytes) {
+        if (!heap.take(bytes)) {
+            throw new SynapException(ErrorCode.OVERLOADED, "the server has no memory for this query; retry later");
+        }
+        takenBytes += bytes;
     }
 
     Reply reply() {

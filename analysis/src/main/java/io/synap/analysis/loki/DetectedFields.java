@@ -145,11 +145,18 @@ final class DetectedFields {
 
     private Field add(String name, String value) {
         Field field = fields.computeIfAbsent(name, _ -> {
-            heldBytes += 4L * VALUE_BYTES + 2L * name.length();
+            hold(4L * VALUE_BYTES + 4L * name.length());
             return new Field(new TreeSet<>(), new TreeSet<>(), new ArrayList<>());
         });
-        heldBytes += field.values().add(value) ? VALUE_BYTES + value.length() : 0;
+        if (field.values().add(value)) {
+            hold(VALUE_BYTES + 2L * value.length());
+        }
         return field;
+    }
+
+    private void hold(long bytes) {
+        call.lines().reserve(bytes);
+        heldBytes += bytes;
     }
 
     /** The keys that lead to each label of a line. Grafana needs them to extract one field. */

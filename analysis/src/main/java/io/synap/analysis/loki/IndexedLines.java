@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,7 @@ public final class IndexedLines implements Lines {
     private final String project;
     private final long startNanos = System.nanoTime();
     private final Duration time;
+    private final LongConsumer heap;
     private @Nullable Lag lag;
     private boolean isPartial;
     private long processedLines;
@@ -49,6 +51,12 @@ public final class IndexedLines implements Lines {
 
     /** @param time for all its calls together, from here on */
     public IndexedLines(LogStore store, LogIndex index, String project, Duration time) {
+        this(store, index, project, time, _ -> {});
+    }
+
+    /** @param heap see {@link #reserve} */
+    IndexedLines(LogStore store, LogIndex index, String project, Duration time, LongConsumer heap) {
+        this.heap = heap;
         this.store = store;
         this.index = index;
         this.project = project;
@@ -67,6 +75,11 @@ public final class IndexedLines implements Lines {
     @Override
     public boolean read(Scan scan, Order order, Predicate<Line> reader) {
         return records(scan, order != Order.OLDEST_FIRST, record -> reader.test(line(record)));
+    }
+
+    @Override
+    public void reserve(long bytes) {
+        heap.accept(bytes);
     }
 
     /** Returns false if records are missing. */

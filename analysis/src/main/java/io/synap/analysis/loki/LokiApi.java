@@ -1,6 +1,7 @@
 package io.synap.analysis.loki;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JsonMappingException;
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.Reply;
@@ -10,6 +11,7 @@ import io.synap.analysis.index.LogIndex;
 import io.synap.analysis.pattern.StoredPatterns;
 import io.synap.analysis.store.Json;
 import io.synap.analysis.store.LogStore;
+import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -137,9 +139,9 @@ public final class LokiApi {
         request.caller().require(Right.READ, project);
         var _ = store.rooms(LogStore.checkId("project", project));
         Parameters parameters = Parameters.of(request, store.clock().instant());
-        IndexedLines lines =
-                new IndexedLines(store, index, project, store.settings().index().searchTimeMax());
         try (Answer answer = new Answer(request.heap())) {
+            IndexedLines lines = new IndexedLines(
+                    store, index, project, store.settings().index().searchTimeMax(), answer::reserve);
             // It is not closed, because that would write again after a refusal. It holds only heap.
             JsonGenerator out = Json.MAPPER.createGenerator(answer);
             out.writeStartObject();
@@ -151,6 +153,12 @@ public final class LokiApi {
             out.writeEndObject();
             out.flush();
             return answer.reply();
+        } catch (JsonMappingException wrapped) {
+            // Jackson wraps a refusal of the answer.
+            if (wrapped.getCause() instanceof SynapException refusal) {
+                throw refusal;
+            }
+            throw wrapped;
         }
     }
 }

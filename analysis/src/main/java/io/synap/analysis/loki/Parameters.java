@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.Request;
+import io.synap.analysis.logql.Steps;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
@@ -30,7 +31,7 @@ final class Parameters {
 
     private static final int FORM_BYTES_MAX = 256 << 10;
     private static final int SELECTORS_MAX = 64;
-    private static final long POINTS_MAX = 11_000;
+
     /** Times and durations stay so far below the range of a long that their sums fit: the year 2116. */
     private static final long NANOS_MAX = Long.MAX_VALUE / 2;
 
@@ -175,8 +176,8 @@ final class Parameters {
         if (step < MILLISECOND) {
             throw Request.invalid("step must be at least 1ms");
         }
-        if (length / step > POINTS_MAX) {
-            throw Request.invalid("a series has at most " + POINTS_MAX + " points; increase step");
+        if (length / step > Steps.STEPS_MAX) {
+            throw Request.invalid("a series has at most " + Steps.STEPS_MAX + " points; increase step");
         }
         return step;
     }

@@ -85,12 +85,19 @@ final class Patterns {
             String template = known.find(key.id())
                     .map(PatternSummary::template)
                     .orElse(record.stored().template());
-            heldBytes += 2L * SAMPLE_BYTES + template.length();
+            hold(2L * SAMPLE_BYTES + 2L * template.length());
             return new Counts(template);
         });
         counts.total++;
         long second = record.timeNanos() / stepNanos * stepNanos / Parameters.SECOND;
-        heldBytes += counts.bySecond.merge(second, 1L, Long::sum) == 1 ? SAMPLE_BYTES : 0;
+        if (counts.bySecond.merge(second, 1L, Long::sum) == 1) {
+            hold(SAMPLE_BYTES);
+        }
+    }
+
+    private void hold(long bytes) {
+        call.lines().reserve(bytes);
+        heldBytes += bytes;
     }
 
     private static Shown shown(Key key, Counts counts) {

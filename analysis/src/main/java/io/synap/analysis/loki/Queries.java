@@ -42,11 +42,20 @@ final class Queries {
         if (query.isMetric()) {
             // As in Loki, the points are multiples of the step, so that a graph keeps its shape when it is refreshed.
             long step = parameters.step();
-            Steps steps = Steps.of(parameters.start() / step * step, Math.ceilDiv(parameters.end(), step) * step, step);
+            long first = parameters.start() / step;
+            long last = Math.ceilDiv(parameters.end(), step);
+            // That can add two points to a range that has as many as are allowed.
+            Steps steps = Steps.of(Math.max(first, last - Steps.STEPS_MAX) * step, last * step, step);
             write(call, query.metrics(call.lines(), steps), true);
             return;
         }
-        LogResult result = logs(call, query);
+        LogResult result = query.logs(
+                call.lines(),
+                parameters.start(),
+                parameters.end(),
+                parameters.isForward() ? Lines.Order.OLDEST_FIRST : Lines.Order.NEWEST_FIRST,
+                parameters.limit(),
+                parameters.duration("interval", 0));
         if (result.isPartial()) {
             call.lines().markPartial();
         }
@@ -56,27 +65,6 @@ final class Queries {
             out.writeObject(Results.Stream.of(each.getKey(), each.getValue(), parameters.categorizes()));
         }
         Results.end(call, result.lines().size());
-    }
-
-    private static LogResult logs(Call call, LogQl query) {
-        Parameters parameters = call.parameters();
-        long interval = parameters.duration("interval", 0);
-        long[] last = {-1};
-        // Only a line that passes the query starts an interval.
-        Lines spaced = (scan, order, reader) -> call.lines().read(scan, order, line -> {
-            if ((last[0] >= 0 && Math.abs(line.nanos() - last[0]) < interval)
-                    || query.pipeline().apply(line) == null) {
-                return true;
-            }
-            last[0] = line.nanos();
-            return reader.test(line);
-        });
-        return query.logs(
-                interval == 0 ? call.lines() : spaced,
-                parameters.start(),
-                parameters.end(),
-                parameters.isForward() ? Lines.Order.OLDEST_FIRST : Lines.Order.NEWEST_FIRST,
-                parameters.limit());
     }
 
     private static void write(Call call, MetricResult result, boolean isRange) throws IOException {

@@ -21,6 +21,7 @@ final class ListedLines implements Lines {
 
     boolean canCount = true;
     int linesRead;
+    long reservedBytes;
 
     ListedLines(List<Line> lines) {
         this.lines = lines;
@@ -67,6 +68,11 @@ final class ListedLines implements Lines {
                     needsBytes ? line.text().getBytes(StandardCharsets.UTF_8).length : 0);
         }
         return Counted.ALL;
+    }
+
+    @Override
+    public void reserve(long bytes) {
+        reservedBytes += bytes;
     }
 
     private List<Line> select(Scan scan) {

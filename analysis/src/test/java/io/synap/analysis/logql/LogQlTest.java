@@ -181,6 +181,9 @@ final class LogQlTest {
         for (String action : List.of(
                 "repeat 2000000000 `ab`",
                 "repeat 9999 `a` | repeat 9999",
+                IntStream.range(0, 20)
+                        .mapToObj(i -> "$v" + i + " := repeat 200000 `a`")
+                        .collect(Collectors.joining("}}{{")),
                 "printf `%999999999s` 1",
                 "alignLeft 999999999 `a`",
                 "replace `` (repeat 9999 `a`) (repeat 9999 `a`)")) {
@@ -200,8 +203,19 @@ final class LogQlTest {
                         .parsed())
                 .containsEntry("__error__", "LabelsTooLargeErr");
         LogResult large = logs("{app=`api`} | line_format `{{repeat 200000 __line__}}`", repeated(500, _ -> "a"));
-        assertThat(large.lines()).hasSizeLessThan(200);
+        assertThat(large.lines()).hasSizeBetween(40, 42);
         assertThat(large.isPartial()).isTrue();
+    }
+
+    @Test
+    void linesAndSeriesCountForTheHeapOfTheRequest() {
+        ListedLines wide = repeated(10, i -> "id=" + i + "ж".repeat(10_000));
+        logs("{app=`api`}", wide);
+        assertThat(wide.reservedBytes).isBetween(200_000L, 210_000L);
+
+        wide.reservedBytes = 0;
+        wide.instant("count_over_time({app=`api`} | logfmt [1m])", SECOND);
+        assertThat(wide.reservedBytes).isGreaterThan(200_000);
     }
 
     private static void assertRefused(String query, String reason) {

@@ -16,9 +16,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Loki's own client. The test runs if {@code logcli} is on the PATH. */
 @Timeout(120)
+@EnabledIfSystemProperty(named = "synap.logs", matches = "all")
 class LokiClientTest {
     private static final String TILL = "{app=\"till\"}";
     private static final List<String> LINES =
