@@ -143,6 +143,13 @@ class SearchMeasureTest {
         return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getProcessCpuTime();
     }
 
+    private static long cpuNanos(String thread) {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(each -> each.getName().equals(thread))
+                .mapToLong(each -> ManagementFactory.getThreadMXBean().getThreadCpuTime(each.threadId()))
+                .sum();
+    }
+
     @Test
     void indexAndSearch() throws IOException {
         assumeTrue(Files.isDirectory(LOGHUB));
@@ -167,6 +174,9 @@ class SearchMeasureTest {
                     "%,d lines of %d bytes: %,.0f lines in a second of the process's CPU; the index has %.2f of their"
                             + " size%n",
                     LINES, raw / LINES, LINES * 1e9 / (cpuNanos() - cpu), bytes / (double) raw);
+            System.out.printf(
+                    "without merges, Java's compiler and garbage collection: %,.0f lines in a second of CPU%n",
+                    LINES * 1e9 / cpuNanos("synap-logs-index"));
             assertThat(bytes).isLessThan(raw * 6 / 10);
             for (String request : REQUESTS) {
                 System.out.printf(
