@@ -16,18 +16,24 @@ final class Demand {
     private boolean isSuspect;
     private boolean closed;
 
-    /** Asks for a view that is good enough, and returns the present one after this time. It must be closed. */
-    synchronized View view(String project, Predicate<View> isGood, Duration wait) {
-        if (!isGood.test(view)) {
-            long start = System.nanoTime();
-            do {
-                // The feeder takes the wish when it starts a turn, and one turn may not be enough.
-                if (wanted.add(project)) {
-                    notifyAll();
-                }
-                long seen = published;
-                waitUntil(() -> published != seen || isPaused(), wait.toNanos() - (System.nanoTime() - start));
-            } while (!isGood.test(view) && !isPaused() && !isStopped() && System.nanoTime() - start < wait.toNanos());
+    /**
+     * Asks for a view that is current, and returns the present one after this time. It must be closed.
+     *
+     * @param isFar whether a view lacks too much to wait for
+     */
+    synchronized View view(String project, Predicate<View> isCurrent, Predicate<View> isFar, Duration wait) {
+        long start = System.nanoTime();
+        // The feeder takes the wish when it starts a turn, and one turn may not be enough.
+        while (!isCurrent.test(view)) {
+            if (wanted.add(project)) {
+                notifyAll();
+            }
+            long left = wait.toNanos() - (System.nanoTime() - start);
+            if (left <= 0 || isFar.test(view) || isPaused() || isStopped()) {
+                break;
+            }
+            long seen = published;
+            waitUntil(() -> published != seen || isPaused(), left);
         }
         return view.retain();
     }

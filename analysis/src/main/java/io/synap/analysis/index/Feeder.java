@@ -113,6 +113,10 @@ final class Feeder implements AutoCloseable {
         }
         rebuilds &= !adds || !behind.isEmpty();
         boolean endsRebuild = !rebuilds && demand.status().state() == State.REBUILDING;
+        // The first answers must not say that the index is still starting.
+        if (demand.status().state() == State.STARTING) {
+            report(adds);
+        }
         if (!isPublished && (!wanted.isEmpty() || endsRebuild || isOver(publishedNanos, PUBLISH_PAUSE))) {
             publish(open);
         }
@@ -252,6 +256,7 @@ final class Feeder implements AutoCloseable {
                 || behind.values().stream()
                         .anyMatch(room -> room.oldest().filter(started::isAfter).isPresent());
         if (open.isNew() && hadRecords && !rebuilds) {
+            LOG.warn("the search index is missing, and is built from the records");
             rebuild("the index was missing");
         }
         committedNanos = System.nanoTime();

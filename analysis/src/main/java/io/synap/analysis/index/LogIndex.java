@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The index of a node, for all its projects. Its thread starts with the first search or with {@link #start}. A search first waits
- * up to a second for records that are not indexed yet, unless they are many. Thread-safe; its methods wait.
+ * up to 5 seconds for records that are not indexed yet, unless they are many. Thread-safe; its methods wait.
  *
  * <p>Times are nanoseconds since 1970. A range includes its start, and not its end. The methods throw PROJECT_NOT_FOUND.
  */
@@ -29,7 +29,7 @@ public final class LogIndex implements AutoCloseable {
     /** Of {@link #streams}; more make the result partial. */
     public static final int STREAMS_MAX = 10_000;
 
-    private static final Duration WAIT_MAX = Duration.ofSeconds(1);
+    private static final Duration WAIT_MAX = Duration.ofSeconds(5);
     /** Of compressed records; it takes about a second to index so many. */
     private static final long AWAITED_BYTES_MAX = 2 << 20;
 
@@ -91,15 +91,8 @@ public final class LogIndex implements AutoCloseable {
         Set<String> hidden = StoredFile.deletedIds(store.catalogue(), project);
         RoomInfo room = rooms.rooms().info(rooms.records());
         Demand running = demand();
-        Predicate<View> isCurrent = view -> view.of(project, room).has(room);
-        boolean isNear;
-        try (View present = running.view(project, isCurrent, Duration.ZERO)) {
-            // An index that has not looked at the project yet can have all of it.
-            isNear = !present.positions().containsKey(project)
-                    || present.of(project, room).behind(room) * (room.bytes() / Math.max(1, room.length()))
-                            <= AWAITED_BYTES_MAX;
-        }
-        View view = running.view(project, isCurrent, isNear ? waitMax : Duration.ZERO);
+        View view = running.view(
+                project, each -> each.of(project, room).has(room), each -> isFar(each, project, room), waitMax);
         try {
             Position position = view.of(project, room);
             Lag lag = new Lag(running.status(), position.behind(room), millisBehind(rooms, position, room));
@@ -110,6 +103,12 @@ public final class LogIndex implements AutoCloseable {
             view.close();
             throw failed;
         }
+    }
+
+    /** An index that has not looked at the project yet can have all of it. */
+    private static boolean isFar(View view, String project, RoomInfo room) {
+        long bytes = view.of(project, room).behind(room) * (room.bytes() / Math.max(1, room.length()));
+        return view.positions().containsKey(project) && bytes > AWAITED_BYTES_MAX;
     }
 
     private long millisBehind(ProjectRooms rooms, Position position, RoomInfo room) {

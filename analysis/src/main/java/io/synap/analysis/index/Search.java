@@ -170,7 +170,11 @@ public final class Search implements AutoCloseable {
 
     /** Whether records can be missing for another reason than the usual delay of the index. */
     public boolean isPartial() {
-        return isLate || isDamaged || (lag.batches() > 0 && lag.status().state() != IndexStatus.State.READY);
+        return isLate
+                || isDamaged
+                || (lag.batches() > 0
+                        && (lag.status().state() != IndexStatus.State.READY
+                                || position.room().isEmpty()));
     }
 
     /** The last record that {@link #read} has examined; null if there is none. */

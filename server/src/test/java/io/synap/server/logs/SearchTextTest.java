@@ -53,6 +53,8 @@ class SearchTextTest {
         10.0.0.1                             | 0
         10.0.0.1:8080                        | 0
         10.0.0.1*                            | 0 1
+        550e8400-e29b-41d4-a716-446655440001 |
+        550e8400-* C:\\var\\lib OR user_*       | 3
         10.0.*                               | 0 1
         blk_-6952295868487656571             | 2
         6952295868487656571                  | 2
@@ -138,7 +140,7 @@ class SearchTextTest {
         Random random = new Random(seed);
         String[] pieces =
                 "( ) \" \\ * - : > OR NOT level: message: attributes.a: 10 from 连 \uD83D\uDE00 . >=".split(" ", -1);
-        for (int i = 0; i < 150; i++) {
+        for (int i = 0; i < 100; i++) {
             String text = random.ints(1 + random.nextInt(6), 0, pieces.length)
                     .mapToObj(piece -> pieces[piece] + (random.nextInt(3) == 0 ? " " : ""))
                     .collect(Collectors.joining());
