@@ -82,7 +82,8 @@ final class QueryCondition implements Condition {
 
     @Override
     public Optional<Outcome> evaluate(Moment moment) {
-        if (index.lag(project).millis() > trigger.delayMs() + INDEX_WAIT_MILLIS) {
+        // Unlike lag(), a search asks the index to catch up.
+        if (index.streams(project, 0, 0, TIME_MAX).lag().millis() > trigger.delayMs() + INDEX_WAIT_MILLIS) {
             return Optional.empty();
         }
         long end = moment.millis() - trigger.delayMs();

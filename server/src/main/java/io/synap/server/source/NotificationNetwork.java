@@ -84,10 +84,10 @@ public final class NotificationNetwork implements Outside {
 
     /** It reads the files each time, so they can be replaced while the server runs. */
     private MailConfig smtp() throws IOException {
+        // The client checks the name in the certificate only if no algorithm for that is set here.
         MailConfig smtp = new MailConfig(config.smtpHost().orElseThrow(), config.smtpPort())
                 .setSsl(config.smtpTls().equals("tls"))
                 .setStarttls(config.smtpTls().equals("starttls") ? StartTLSOptions.REQUIRED : StartTLSOptions.DISABLED)
-                .setHostnameVerificationAlgorithm("HTTPS")
                 .setOwnHostname(config.smtpFrom().substring(config.smtpFrom().indexOf('@') + 1))
                 .setUserAgent("Synap")
                 .setKeepAlive(false)

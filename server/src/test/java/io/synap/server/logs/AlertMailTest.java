@@ -46,6 +46,7 @@ class AlertMailTest {
         "--smtp-require-tls, tls, 127.0.0.1, right, ''",
         "--smtp-require-starttls, starttls, 127.0.0.1, wrong, 535",
         "--smtp-require-starttls, starttls, 127.0.0.2, right, subject alternative",
+        "--smtp-require-tls, tls, 127.0.0.2, right, subject alternative",
         "--smtp-auth-allow-insecure, starttls, , right, STARTTLS"
     })
     void mailNeedsTheCertificateAndThePassword(
