@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class RecordFeed {
     private static final Logger LOG = LoggerFactory.getLogger(RecordFeed.class);
 
-    /** @param firstOfPatterns those of the records with which a pattern has begun */
+    /** @param firstOfPatterns those of the records with which a pattern has started */
     record Event(long offset, List<Found> records, List<Found> firstOfPatterns) {}
 
     private final LogStore store;

@@ -161,7 +161,7 @@ final class RuleRun {
         }
     }
 
-    /** A report is on disk before anybody gets it. The queues are in the same log, so what follows them needs no wait. */
+    /** A report is on disk before a channel gets it. The queues are in the same log, so what follows them needs no wait. */
     private void write(@Nullable Report outbox) {
         List<RecordCondition.Group> groups =
                 condition instanceof RecordCondition counts ? counts.groups() : storedGroups;

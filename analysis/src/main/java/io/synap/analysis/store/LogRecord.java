@@ -31,7 +31,7 @@ public record LogRecord(Entry entry, String patternId, String template, StreamLa
     /** The type of the event. */
     public static final String TYPE = "records";
 
-    /** The field of an event with the indexes of those records with which a pattern has begun, separated by commas. */
+    /** The field of an event with the indexes of those records with which a pattern has started, separated by commas. */
     public static final String FIRST = "first";
 
     /** The attribute with the template, as in OpenTelemetry. */

@@ -26,7 +26,7 @@ final class BatchMiner {
     final List<LogRecord> records = new ArrayList<>();
     final Tally tally = new Tally();
 
-    /** The indexes of the records with which a pattern has begun, separated by commas. */
+    /** The indexes of the records with which a pattern has started, separated by commas. */
     final StringJoiner firstOfPatterns = new StringJoiner(",");
 
     private final Batch batch;

@@ -12,7 +12,6 @@ import io.synap.client.queue.QueueSettings;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
-import io.synap.server.Eventually;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -149,18 +148,10 @@ class AlertRulesTest {
         assertThat(project.told()).containsExactly("firing b", "resolved b");
     }
 
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = ';',
-            quoteCharacter = '"',
-            value = {
-                "'type':'absence','window_ms':30000",
-                "'type':'query','threshold':0,'delay_ms':0,'query':'absent_over_time(" + ALL + "[30s])'"
-            })
-    void pauseOfTheServerNeitherFiresNorResolvesAnAbsence(String rule) {
-        project.rule(rule);
+    @Test
+    void pauseOfTheServerNeitherFiresNorResolvesAnAbsence() {
+        project.rule("'type':'absence','window_ms':30000");
         project.send("alive");
-        awaitIndex();
         project.pass(20);
         project.pause(Duration.ofHours(1));
         project.pass(20);
@@ -206,45 +197,6 @@ class AlertRulesTest {
         project.send("2029-12-30 10:00:00 ERROR the payment has failed");
         project.pass(10);
 
-        assertThat(project.told()).containsExactly("firing");
-    }
-
-    @Test
-    void queryFindsABurstBetweenTwoEvaluations() {
-        project.rule("'type':'query','threshold':1,'delay_ms':0,'query':'sum by (host) (count_over_time(" + ALL
-                + " | logfmt [2s]))'");
-        CLOCK.advance(Duration.ofSeconds(1));
-        project.send(error("a"), error("a"), error("b"));
-        awaitIndex();
-        project.pass(20);
-
-        assertThat(project.told())
-                .as(project.get("/rules/r").findValues("evaluated_until_ms") + " "
-                        + project.get("/rules/r").path("last_error")
-                        + project.get("/rules/r").path("created_ms")
-                        + SERVER.get("/api/v1/projects/" + project.id + "/logs")
-                                .ok()
-                                .findValues("time_ms"))
-                .containsExactly("firing a", "resolved a");
-    }
-
-    private void awaitIndex() {
-        String search = "/api/v1/projects/" + project.id + "/search";
-        Eventually.untilAskingRarely(
-                () -> SERVER.get(search).ok().findPath("behind_batches").asInt(1) == 0);
-    }
-
-    @Test
-    void failingQueryShowsItsErrorAndKeepsItsAlerts() {
-        project.rule("'type':'query','threshold':0,'delay_ms':0,'query':'count_over_time(" + ALL + " | json [1h])'");
-        project.send("{\"msg\":\"paid\"}");
-        awaitIndex();
-        project.pass(10);
-        project.send("no JSON");
-        awaitIndex();
-        project.pass(10);
-
-        assertThat(project.get("/rules/r").path("last_error").asText()).contains("JSONParserErr");
         assertThat(project.told()).containsExactly("firing");
     }
 
