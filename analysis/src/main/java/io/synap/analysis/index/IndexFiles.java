@@ -140,7 +140,7 @@ final class IndexFiles implements Closeable {
         return isNew;
     }
 
-    /** Throws if a merge has failed, or if somebody has removed the folder. */
+    /** Throws if a merge has failed, or if the folder was removed. */
     void ensureOpen() throws IOException {
         if (writer.getTragicException() != null) {
             throw new IOException(writer.getTragicException());
