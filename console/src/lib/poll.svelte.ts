@@ -1,3 +1,4 @@
+import { SynapError } from 'synap-client';
 import { isForbidden, session } from './session.svelte';
 
 /** Data of the server that stays current while its component is shown. */
@@ -12,7 +13,7 @@ export class Poll<T> {
    * Create it while a component starts. It starts again when state changes that `load` reads before its first `await`.
    * It pauses while the tab is hidden, and stops when a permission is missing: each refusal is in the audit log.
    *
-   * @param pauseMs after each answer; with Infinity it asks again only after an error
+   * @param pauseMs after each answer; with Infinity it asks again only after an error, unless the request is wrong
    */
   constructor(load: (signal: AbortSignal) => Promise<T>, pauseMs: number | (() => number) = 2000) {
     let client = session.client;
@@ -36,6 +37,7 @@ export class Poll<T> {
           this.error = error;
           session.notice(error);
           if (isForbidden(error)) return;
+          if (pauseMs === Infinity && error instanceof SynapError && error.status === 400) return;
         }
         const wanted = typeof pauseMs === 'number' ? pauseMs : pauseMs();
         const pause = wanted === Infinity && this.error ? 2000 : wanted;

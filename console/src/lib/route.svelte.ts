@@ -20,6 +20,10 @@ class Route {
     return this.#parameters[name];
   }
 
+  get parameters(): Readonly<Record<string, string>> {
+    return this.#parameters;
+  }
+
   /** The address of this view with some parameters changed; undefined removes one. */
   with(changes: Parameters): string {
     return link(this.page, { ...this.#parameters, ...changes });

@@ -14,8 +14,14 @@
     columns: Columns;
     format?: (value: number | null | undefined) => string;
     bars?: boolean;
+    /** The CSS variable of each line, if its colour has a meaning. */
+    colors?: string[];
+    /** What the legend shows in place of the last values. */
+    totals?: number[];
+    /** Lets the user drag over the chart. It gets the indexes of the first and the last point. */
+    onselect?: (first: number, last: number) => void;
   }
-  let { title, lines, columns, format = count, bars = false }: Props = $props();
+  let { title, lines, columns, format = count, bars = false, colors, totals, onselect }: Props = $props();
 
   const HEIGHT_PX = 160;
   const SPAN_SECONDS_MIN = 60;
@@ -23,6 +29,8 @@
   let pointed = $state<number | null>();
   let plot = $state.raw<uPlot>();
   const lineCount = $derived(lines.length);
+
+  const colorOf = (at: number) => colors?.[at] ?? `line-${at}`;
 
   function options(dark: boolean, lineCount: number): uPlot.Options {
     const style = getComputedStyle(document.documentElement);
@@ -37,7 +45,7 @@
       width: 0,
       height: HEIGHT_PX,
       legend: { show: false },
-      cursor: { y: false, drag: { x: false }, points: { show: false } },
+      cursor: { y: false, drag: { x: onselect !== undefined, setScale: false }, points: { show: false } },
       scales: {
         // uPlot would give a single point a span of years.
         x: { range: ({ data: [times] }, min, max) => span(min, times.length === 1 ? min : max) },
@@ -47,15 +55,22 @@
         { ...axis, size: 28, space: 80, values: (_, ticks, __, ___, step) => ticks.map((tick) => clock(tick, step)) },
         { ...axis, size: 64, values: (_, ticks) => ticks.map(format) },
       ],
-      series: [{}, ...Array.from({ length: lineCount }, (_, at) => line(color(`line-${at}`)))],
-      hooks: { setCursor: [({ cursor }) => (pointed = cursor.idx)] },
+      series: [{}, ...Array.from({ length: lineCount }, (_, at) => line(color(colorOf(at))))],
+      hooks: { setCursor: [({ cursor }) => (pointed = cursor.idx)], setSelect: [selected] },
     };
+  }
+
+  function selected(chart: uPlot) {
+    const { left, width } = chart.select;
+    if (width === 0) return;
+    chart.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false);
+    onselect?.(chart.posToIdx(left), chart.posToIdx(left + width));
   }
 
   /** Bars at both ends need room. */
   function span(min: number, max: number): uPlot.Range.MinMax {
     const room = bars ? (max - min) / Math.max(1, columns[0].length - 1) / 2 || SPAN_SECONDS_MIN : 0;
-    return [Math.min(min - room, max - SPAN_SECONDS_MIN), max + room];
+    return [onselect ? min - room : Math.min(min - room, max - SPAN_SECONDS_MIN), max + room];
   }
 
   /** A value between two gaps has no line, so it gets a point. */
@@ -91,9 +106,9 @@
   <div aria-hidden="true" bind:clientWidth={width} style:height="{HEIGHT_PX}px" {@attach draw}></div>
   <ul class="row">
     {#each lines as line, at (at)}
-      <li style:--color="var(--line-{at})">
+      <li style:--color="var(--{colorOf(at)})">
         <span class="muted">{line}</span>
-        {format(columns[at + 1]?.at(pointed ?? -1))}
+        {format(totals && pointed == null ? totals[at] : columns[at + 1]?.at(pointed ?? -1))}
       </li>
     {/each}
   </ul>
@@ -106,6 +121,9 @@
   }
   figure {
     align-self: stretch;
+  }
+  div :global(.u-select) {
+    background: #8885;
   }
   figcaption {
     font-weight: 600;

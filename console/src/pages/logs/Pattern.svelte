@@ -1,6 +1,8 @@
 <!-- @component One pattern with its counts over time, its variables and its examples. -->
 <script lang="ts" module>
-  export interface Pattern {
+  import type { Classified, Explained } from './classes/types';
+
+  export interface Pattern extends Classified {
     id: string;
     template: string;
     name: string | null;
@@ -20,6 +22,8 @@
   import { Action, Chart, Facts, Field, Problem, type Fact } from '$ui';
   import { path } from 'synap-client';
   import { call, recordsLink, summary, type Counts } from './api';
+  import Class from './classes/Class.svelte';
+  import { searchLink } from './search/query';
   import { bars, WIDTHS_MS, type Bucket } from './timeline';
 
   interface Variable {
@@ -29,7 +33,7 @@
     top: { value: string; count: number }[];
     numbers: { min: number; p50: number; p99: number; max: number; unit: string } | null;
   }
-  interface Details extends Pattern {
+  interface Details extends Pattern, Explained {
     timeline: Bucket[];
     examples: { text: string }[];
     variables: Variable[];
@@ -57,10 +61,14 @@
     };
   }
 
-  async function save() {
-    const { applied } = await call<{ applied: boolean }>('PATCH', path`/${project}/patterns/${id}`, { body: form });
+  function refresh() {
     pattern.refresh();
     onchange();
+  }
+
+  async function save() {
+    const { applied } = await call<{ applied: boolean }>('PATCH', path`/${project}/patterns/${id}`, { body: form });
+    refresh();
     return applied ? 'The pattern is saved.' : 'The worker is busy, and changes the pattern later.';
   }
 </script>
@@ -72,6 +80,7 @@
     <div class="row">
       <h2><bdi>{name ?? template}</bdi></h2>
       <a href={recordsLink(project, { pattern: id })}>Show its records</a>
+      <a href={searchLink(project, { pattern_id: id })}>Search in them</a>
       <Action
         label="Edit"
         title="Edit the pattern"
@@ -115,6 +124,7 @@
         <code class="muted">{examples[0]?.text}</code>
       </div>
     </div>
+    <Class {project} {id} found={pattern.value} onchange={refresh} />
   </section>
 {/if}
 

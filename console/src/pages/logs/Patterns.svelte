@@ -1,10 +1,13 @@
 <script lang="ts">
-  import { count, time } from '$lib/format';
+  import { count, percent, second } from '$lib/format';
   import { Poll } from '$lib/poll.svelte';
   import { route } from '$lib/route.svelte';
   import { Cut, Problem, Table, type Column } from '$ui';
   import { path } from 'synap-client';
   import { LEVEL_CHOICES, list } from './api';
+  import Rules from './classes/Rules.svelte';
+  import Severity from './classes/Severity.svelte';
+  import { CATEGORIES, SEVERITIES } from './classes/types';
   import Filter from './Filter.svelte';
   import Level from './Level.svelte';
   import Details, { type Pattern } from './Pattern.svelte';
@@ -14,36 +17,52 @@
 
   const search = $derived(route.get('search'));
   const level = $derived(route.get('level'));
+  const category = $derived(route.get('category'));
+  const severity = $derived(route.get('severity'));
+  let editsRules = $state(false);
   const order = $derived(route.get('order'));
   const ignored = $derived(route.get('ignored'));
   const selected = $derived(route.get('pattern'));
   // The server reads all patterns for each list, so it is asked rarely.
   const patterns = new Poll((signal) => {
-    const query = { search, severity__gte: level, ignored, order_by: order ?? 'count', order: 'desc' };
+    const filters = { search, severity__gte: level, category, class_severity__gte: severity, ignored };
+    const query = { ...filters, order_by: order ?? 'count', order: 'desc' };
     return list<Pattern>(path`/${id}/patterns`, query, signal);
   }, 10_000);
 
   const orders = { '': 'Most frequent', last_seen_ms: 'Last seen', first_seen_ms: 'Newest patterns' };
+  const severities = { '': 'All', ...Object.fromEntries(SEVERITIES.map((each) => [each, `${each} and above`])) };
   const columns: Column<Pattern>[] = [
-    { title: 'Entries', text: (row) => count(row.count), numeric: true, width: 7 },
-    { title: 'Severity', cell: severity, width: 6 },
+    { title: 'Entries', text: (row) => count(row.count), numeric: true, width: 6.5 },
+    { title: 'Level', cell: highestLevel, width: 5 },
     {
       title: 'Pattern',
       text: (row) => row.name ?? row.template,
       href: (row) => route.with({ pattern: row.id }),
       mono: true,
     },
-    { title: 'Last seen', text: (row) => time(row.last_seen_ms), width: 13.5 },
+    { title: 'Category', text: (row) => (row.category === 'none' ? '' : row.category), width: 7.5 },
+    { title: 'Severity', cell: classSeverity, width: 6 },
+    {
+      title: 'Confidence',
+      text: (row) => (row.category === 'none' ? '' : percent(row.confidence)),
+      numeric: true,
+      width: 7,
+    },
+    { title: 'Last seen', text: (row) => second(row.last_seen_ms), width: 11.5 },
   ];
 </script>
 
-{#snippet severity(row: Pattern)}<Level level={row.severity} />{/snippet}
+{#snippet classSeverity(row: Pattern)}<Severity severity={row.class_severity} />{/snippet}
+{#snippet highestLevel(row: Pattern)}<Level level={row.severity} />{/snippet}
 
 {#if selected}{#key selected}<Details project={id} id={selected} onchange={patterns.refresh} />{/key}{/if}
 <Filter
   fields={[
     { name: 'search', label: 'Search' },
-    { name: 'level', label: 'Severity', options: LEVEL_CHOICES },
+    { name: 'level', label: 'Level', options: LEVEL_CHOICES },
+    { name: 'category', label: 'Category', options: { '': 'All', ...CATEGORIES } },
+    { name: 'severity', label: 'Severity', options: severities },
     { name: 'order', label: 'Order', options: orders },
     { name: 'ignored', label: 'Show', options: { '': 'Not ignored', true: 'Ignored' } },
   ]}
@@ -55,6 +74,12 @@
   {columns}
   key={(row) => row.id}
   selected={(row) => row.id === selected}
-  empty={search || level || ignored ? 'No pattern matches.' : 'No patterns yet. They are found as lines arrive.'}
+  empty={search || level || category || severity || ignored
+    ? 'No pattern matches.'
+    : 'No patterns yet. They are found as lines arrive.'}
 />
 <Cut list={patterns.value} advice="Search for others." />
+{#if editsRules}
+  <Rules project={id} onsaved={patterns.refresh} onclose={() => (editsRules = false)} />
+{/if}
+<div><button aria-expanded={editsRules} onclick={() => (editsRules = true)}>Rules for categories</button></div>

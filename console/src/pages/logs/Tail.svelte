@@ -1,13 +1,13 @@
 <!-- @component The latest records of a project, and then those that arrive. -->
 <script lang="ts">
   import { Feed } from '$lib/feed.svelte';
-  import { count, plural, time } from '$lib/format';
-  import { link, route } from '$lib/route.svelte';
+  import { count, plural } from '$lib/format';
+  import { route } from '$lib/route.svelte';
   import { session, synap } from '$lib/session.svelte';
-  import { Problem, type Fact } from '$ui';
+  import { Problem } from '$ui';
   import { untrack } from 'svelte';
   import { path } from 'synap-client';
-  import { LEVEL_CHOICES, list, recordsLink, type LogRecord } from './api';
+  import { LEVEL_CHOICES, list, recordFacts, type LogRecord } from './api';
   import Entries from './Entries.svelte';
   import Filter from './Filter.svelte';
   import type { TabProps } from './tabs';
@@ -65,15 +65,6 @@
     );
     return () => closed.abort();
   });
-
-  function more({ source, received_ms, pattern_id: pattern }: LogRecord): Fact[] {
-    const href = link('logs', { name: id, tab: 'patterns', pattern: pattern ?? '' });
-    return [
-      { name: 'Received', value: time(received_ms) },
-      { name: 'Source', value: source, href: recordsLink(id, { source }) },
-      ...(pattern ? [{ name: 'Pattern', value: pattern, href }] : []),
-    ];
-  }
 </script>
 
 <Filter
@@ -106,7 +97,7 @@
   label="Records"
   rows={start || error ? feed.rows : undefined}
   column={{ title: 'Source', text: ({ source }) => source, width: 9 }}
-  {more}
+  more={(record) => recordFacts(id, record)}
   empty={level || search || source || pattern
     ? 'No record matches yet.'
     : 'No records yet. Upload a log under Files, or see Sources for how to send lines.'}

@@ -1,6 +1,7 @@
-import { count } from '$lib/format';
+import { count, time } from '$lib/format';
 import { link } from '$lib/route.svelte';
 import { synap } from '$lib/session.svelte';
+import type { Fact } from '$ui';
 import { path, type HttpOptions } from 'synap-client';
 
 export type Counts = Record<string, number>;
@@ -71,6 +72,19 @@ export function sourcesOf(project: string): string {
 
 export function recordsLink(project: string, filter: { source?: string; pattern?: string }): string {
   return link('logs', { name: project, tab: 'tail', ...filter });
+}
+
+export function patternLink(project: string, pattern: string): string {
+  return link('logs', { name: project, tab: 'patterns', pattern });
+}
+
+/** What a record has beyond an entry. */
+export function recordFacts(project: string, { source, received_ms, pattern_id }: LogRecord): Fact[] {
+  return [
+    { name: 'Received', value: time(received_ms) },
+    { name: 'Source', value: source, href: recordsLink(project, { source }) },
+    ...(pattern_id ? [{ name: 'Pattern', value: pattern_id, href: patternLink(project, pattern_id) }] : []),
+  ];
 }
 
 /** "json 12, text 3", the most frequent first. */

@@ -1,7 +1,9 @@
 import type { Component } from 'svelte';
+import Alerts from './alerts/Alerts.svelte';
 import type { Project } from './api';
 import Files from './Files.svelte';
 import Patterns from './Patterns.svelte';
+import Search from './search/Search.svelte';
 import Sources from './Sources.svelte';
 import Statistics from './Statistics.svelte';
 import Tail from './Tail.svelte';
@@ -16,7 +18,9 @@ export interface TabProps {
 /** The tabs of a project, by their name in the address. */
 export const TABS: Record<string, { title: string; component: Component<TabProps> }> = {
   tail: { title: 'Live tail', component: Tail },
+  search: { title: 'Search', component: Search },
   patterns: { title: 'Patterns', component: Patterns },
+  alerts: { title: 'Alerts', component: Alerts },
   sources: { title: 'Sources', component: Sources },
   files: { title: 'Files', component: Files },
   statistics: { title: 'Statistics', component: Statistics },

@@ -1,0 +1,100 @@
+<!-- @component The alerts that are pending or firing, and their history. -->
+<script lang="ts">
+  import { second } from '$lib/format';
+  import { Poll } from '$lib/poll.svelte';
+  import { route } from '$lib/route.svelte';
+  import { Cut, Detail, Facts, Problem, Table, type Column, type Fact } from '$ui';
+  import { list } from '../api';
+  import Severity from '../classes/Severity.svelte';
+  import Filter from '../Filter.svelte';
+  import { searchLink } from '../search/query';
+  import AddSilence from './AddSilence.svelte';
+  import Status from './Status.svelte';
+  import { labelsText } from './text';
+  import { alertsOf, type Alert, type Rule } from './types';
+
+  /** Only the history has an id and a time. */
+  type Row = Alert & { rule: string; severity: string; id?: string; time_ms?: number; notification?: string | null };
+
+  let { project, rules }: { project: string; rules: Rule[] | undefined } = $props();
+
+  const search = $derived(route.get('search'));
+  const active = new Poll((signal) => list<Row>(alertsOf(project), {}, signal));
+  const history = new Poll((signal) => list<Row>(alertsOf(project, 'history'), { search, limit: 200 }, signal), 5000);
+  const rulesById = $derived(new Map(rules?.map((rule) => [rule.id, rule])));
+  let shown = $state.raw<Row>();
+
+  const key = (row: Row) => row.id ?? JSON.stringify([row.rule, row.labels]);
+  const selected = (row: Row) => shown !== undefined && key(row) === key(shown);
+  const columns = (time: string, buttons: Column<Row>): Column<Row>[] => [
+    { title: 'Rule', text: ({ rule }) => rulesById.get(rule)?.name || rule, width: 8 },
+    { title: 'State', cell: status, width: 12 },
+    { title: 'What', text: ({ labels, summary }) => [labelsText(labels), summary].filter(Boolean).join('; ') },
+    { title: time, text: (row) => second(row.time_ms ?? row.started_ms), width: 11.5 },
+    buttons,
+  ];
+
+  /** A label that is no field can be an attribute or a stream label, so the search leaves it out. */
+  function records({ rule, labels, started_ms, time_ms, status }: Row): string {
+    const { level, filters, pattern_id, window_ms = 300_000 } = rulesById.get(rule) ?? {};
+    return searchLink(project, {
+      ...filters,
+      level__gte: level === 'unknown' ? undefined : level,
+      pattern_id: labels.pattern_id ?? pattern_id,
+      ...Object.fromEntries(Object.entries(labels).filter(([name]) => ['source', 'level', 'logger'].includes(name))),
+      from: started_ms - 2 * window_ms,
+      to: status === 'resolved' ? time_ms : undefined,
+    });
+  }
+
+  function facts(row: Row): Fact[] {
+    return [
+      { name: 'What', value: row.summary },
+      { name: 'Group', value: labelsText(row.labels) },
+      { name: 'Example', value: row.example },
+      { name: 'Since', value: second(row.started_ms) },
+      { name: 'Held back by', value: row.suppressed ?? '' },
+      { name: 'Notification', value: row.notification ?? '' },
+      { name: 'Records', value: 'Search around that time', href: records(row) },
+    ].filter(({ value }) => value);
+  }
+</script>
+
+{#snippet status(row: Row)}
+  <Status status={row.status} />
+  {#if row.suppressed}<span class="badge muted">{row.suppressed}</span>{:else}<Severity severity={row.severity} />{/if}
+{/snippet}
+{#snippet details(row: Row)}<button onclick={() => (shown = row)}>Details</button>{/snippet}
+{#snippet actions(row: Row)}
+  {@render details(row)}
+  <AddSilence {project} matchers={{ ...row.labels, rule: row.rule }} onadded={active.refresh} />
+{/snippet}
+
+<Problem error={active.error ?? history.error} />
+<Table
+  label="Alerts"
+  rows={active.value?.rows}
+  columns={columns('Since', { title: 'Actions', cell: actions, width: 11 })}
+  {key}
+  {selected}
+  lines={8}
+  empty={rules?.length === 0 ? 'Nothing watches this project yet. Add a channel, and then a rule.' : 'No alert fires.'}
+/>
+<Cut list={active.value} />
+{#if shown}
+  {#key shown}<Detail title="Alert of {shown.rule}" onclose={() => (shown = undefined)}>
+      <Facts facts={facts(shown)} />
+    </Detail>{/key}
+{/if}
+<h2>History</h2>
+<Filter fields={[{ name: 'search', label: 'Search the history' }]} />
+<Table
+  label="History"
+  rows={history.value?.rows}
+  columns={columns('Time', { title: 'Actions', cell: details, width: 11 })}
+  {key}
+  {selected}
+  lines={8}
+  empty={search ? 'Nothing matches.' : 'No alert has fired yet.'}
+/>
+<Cut list={history.value} advice="Search for older ones." />

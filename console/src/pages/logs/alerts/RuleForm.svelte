@@ -1,0 +1,188 @@
+<!-- @component Adds a rule or changes the one that is given, and shows what it would send. -->
+<script lang="ts">
+  import { plural } from '$lib/format';
+  import { Action, Detail, Field, Form, Table, type Column } from '$ui';
+  import { untrack } from 'svelte';
+  import { call, LEVEL_CHOICES } from '../api';
+  import { bodyOf, formOf, OPERATORS, TYPES } from './rule';
+  import { labelsText } from './text';
+  import { alertsOf, type Alert, type Channel, type Rule } from './types';
+
+  interface Props {
+    project: string;
+    rule?: Rule;
+    channels: Channel[];
+    onsaved: () => void;
+    onclose: () => void;
+  }
+  let { project, rule, channels, onsaved, onclose }: Props = $props();
+
+  interface DryRun {
+    alerts: Alert[];
+    groups_omitted: number;
+    partial: boolean;
+  }
+
+  const choices = (...values: string[]) => Object.fromEntries(values.map((each) => [each, each]));
+  const form = $state(untrack(() => formOf(rule)));
+  let tried = $state.raw<DryRun & { form: string }>();
+
+  const columns: Column<Alert>[] = [
+    { title: 'Would fire', text: ({ summary, suppressed }) => summary + (suppressed ? ` (${suppressed})` : '') },
+    { title: 'Group', text: ({ labels }) => labelsText(labels) },
+    { title: 'Example', text: ({ example }) => example, mono: true },
+  ];
+
+  async function save() {
+    const { id } = form;
+    if (rule) await call('PUT', alertsOf(project, 'rules', id), { body: bodyOf(form) });
+    else await call('POST', alertsOf(project, 'rules'), { body: { id, ...bodyOf(form) } });
+    onsaved();
+    onclose();
+    return `The rule ${id} is saved.`;
+  }
+
+  async function dryRun() {
+    const typed = JSON.stringify(form);
+    // A stored rule keeps the settings that the form does not have.
+    const body = { ...bodyOf(form), id: form.id || undefined, type: rule ? undefined : form.type };
+    tried = { ...(await call<DryRun>('POST', alertsOf(project, 'dry-run'), { body })), form: typed };
+  }
+</script>
+
+<Detail title={rule ? `Edit the rule ${rule.id}` : 'Add a rule'} {onclose}>
+  <Form submit="Save" run={save}>
+    <div class="fields">
+      {#if !rule}
+        <Field name="id" label="Id" required bind:value={form.id} />
+        <Field name="type" label="Kind" options={TYPES} bind:value={form.type} />
+      {/if}
+      {#if form.type === 'query'}
+        <div class="wide">
+          <Field
+            name="query"
+            label="LogQL metric query"
+            required
+            placeholder={'sum(count_over_time({service_name="web"} |= "timeout" [5m]))'}
+            bind:value={form.query}
+          />
+        </div>
+        <Field name="operator" label="Fires if it is" options={OPERATORS} bind:value={form.operator} />
+        <Field name="threshold" label="Threshold" required bind:value={form.threshold} />
+      {:else}
+        {#if form.type === 'rate'}
+          <Field
+            name="threshold"
+            label="Threshold"
+            required
+            hint="More records in the window fire."
+            bind:value={form.threshold}
+          />
+        {/if}
+        <Field name="window_ms" label="Window" required hint="Such as 30s, 5m or 2h." bind:value={form.window} />
+        <Field name="level" label="Level" options={LEVEL_CHOICES} bind:value={form.level} />
+        {#if form.type === 'anomaly'}
+          <Field
+            name="sensitivity"
+            label="Sensitivity"
+            options={choices('low', 'medium', 'high')}
+            bind:value={form.sensitivity}
+          />
+        {:else}
+          <Field
+            name="pattern_id"
+            label="Id of a pattern"
+            hint="Empty: {form.type === 'pattern' ? 'each unseen pattern' : 'all records'}."
+            bind:value={form.pattern_id}
+          />
+          <Field
+            name="group_by"
+            label="Group by"
+            hint="Such as source, logger. Each group has its own alert."
+            bind:value={form.group_by}
+          />
+          <Field
+            name="filters"
+            label="Filters"
+            type="lines"
+            placeholder={'source: web\nsearch: timeout'}
+            bind:value={form.filters}
+          />
+        {/if}
+      {/if}
+    </div>
+    <div class="row" role="group" aria-label="Channels to notify">
+      <h3>Notifies</h3>
+      {#each channels as { id } (id)}
+        <Field
+          name="channel-{id}"
+          label={id}
+          type="checkbox"
+          bind:value={() => form.channels[id] === true, (on) => (form.channels[id] = on)}
+        />
+      {:else}<span class="muted">nobody: the project has no channel. Its alerts are only shown here.</span>
+      {/each}
+    </div>
+    <details>
+      <summary>Name, severity, timing and labels</summary>
+      <div class="fields">
+        <Field name="name" label="Name" bind:value={form.name} />
+        <Field
+          name="severity"
+          label="Severity"
+          options={choices('info', 'warning', 'critical')}
+          bind:value={form.severity}
+        />
+        <Field name="for_ms" label="Pending for" hint="The condition must hold for so long." bind:value={form.for} />
+        <Field
+          name="cooldown_ms"
+          label="Cooldown"
+          hint="Between two notifications of a group."
+          bind:value={form.cooldown}
+        />
+        <Field
+          name="interval_ms"
+          label="Evaluate every"
+          placeholder={rule ? 'unchanged' : 'default'}
+          bind:value={form.interval}
+        />
+        <Field name="labels" label="Labels" type="lines" placeholder="team: payments" bind:value={form.labels} />
+      </div>
+    </details>
+    <Field name="enabled" label="Enabled" type="checkbox" bind:value={form.enabled} />
+    <div class="row">
+      <Action label="Dry run" run={dryRun} />
+      <span class="muted">It looks at the last window, and neither stores nor sends anything.</span>
+    </div>
+    {#if tried?.form === JSON.stringify(form)}
+      {#if tried.partial}<p class="banner warn">
+          The dry run has not seen all records, so its result can be wrong.
+        </p>{/if}
+      {#if tried.groups_omitted > 0}<p class="banner warn">
+          It leaves out {plural(tried.groups_omitted, 'group')}.
+        </p>{/if}
+      <Table label="Dry run" rows={tried.alerts} {columns} lines={5} key={(row) => row} empty="Nothing would fire." />
+    {/if}
+  </Form>
+</Detail>
+
+<style>
+  .fields {
+    display: grid;
+    grid-template-columns: repeat(auto-fill, minmax(14rem, 1fr));
+    align-items: start;
+    gap: 0.75rem;
+  }
+  .fields :global(textarea) {
+    height: 4rem;
+  }
+  .fields :global(:is(input, select)) {
+    min-width: 0;
+  }
+  .wide {
+    grid-column: 1 / -1;
+  }
+  details .fields {
+    margin-top: 0.75rem;
+  }
+</style>

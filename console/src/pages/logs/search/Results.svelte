@@ -1,0 +1,121 @@
+<!-- @component The answers to one search: its histogram, its top values and its records. -->
+<script lang="ts">
+  import { count, duration, plural } from '$lib/format';
+  import { Poll } from '$lib/poll.svelte';
+  import { route } from '$lib/route.svelte';
+  import { Action, Problem, type Fact } from '$ui';
+  import { path } from 'synap-client';
+  import { call, recordFacts, type List, type LogRecord } from '../api';
+  import Entries from '../Entries.svelte';
+  import { rangeParameters } from '../range';
+  import Histogram from './Histogram.svelte';
+  import Index from './Index.svelte';
+  import { searchLink, type Completeness, type Query } from './query';
+  import TopValues from './TopValues.svelte';
+
+  type Page = List<LogRecord> & { metadata: Completeness & { patterns?: { id: string; template: string }[] } };
+
+  let { project, query }: { project: string; query: Query } = $props();
+
+  const PAGE_ROWS = 200;
+  const ROWS_MAX = 2000;
+  const ATTRIBUTES_MAX = 100;
+  /** An answer has this attribute, but the index has only the id of the pattern. */
+  const TEMPLATE = 'log.record.template';
+  const AROUND_MS = 30_000;
+
+  const read = (cursor?: string | null, signal?: AbortSignal) =>
+    call<Page>('GET', path`/${project}/search`, { query: { ...query, limit: PAGE_ROWS, cursor }, signal });
+  const first = new Poll((signal) => read(undefined, signal), Infinity);
+  let further = $state.raw<Page[]>([]);
+
+  const pages = $derived(first.value && [first.value, ...further]);
+  const rows = $derived(pages?.flatMap(({ data }) => data));
+  const last = $derived(pages?.at(-1)?.metadata);
+  const attributes = $derived(
+    [...new Set(first.value?.data.flatMap((row) => Object.keys(row.attributes)))]
+      .filter((name) => name !== TEMPLATE)
+      .slice(0, ATTRIBUTES_MAX)
+      .map((name) => `attributes.${name}`),
+  );
+  const hasRange = $derived((query.from ?? query.to ?? query.last_ms) !== undefined);
+
+  async function more() {
+    further = [...further, await read(last?.cursor)];
+  }
+
+  function facts(record: LogRecord): Fact[] {
+    const { source, time_ms, trace_id } = record;
+    const around = searchLink(project, { source, from: time_ms - AROUND_MS, to: time_ms + AROUND_MS });
+    return [
+      ...recordFacts(project, record),
+      { name: 'Context', value: 'The minute around it in its source', href: around },
+      ...(trace_id ? [{ name: 'Its trace', value: 'All records', href: searchLink(project, { trace_id }) }] : []),
+    ];
+  }
+</script>
+
+<Problem error={first.error} />
+{#if last?.timed_out}
+  <p class="banner warn">The search reached its time limit. More records can match.</p>
+{/if}
+{#if first.value}
+  {@const { state, reason, behind_batches, behind_ms } = first.value.metadata.index}
+  {#if state !== 'ready' || behind_batches > 0}
+    <p class="banner warn">
+      The index is {state === 'ready' ? `${duration(behind_ms)} behind` : state}{reason ? ` (${reason})` : ''}, so
+      records can be missing. Search again later.
+    </p>
+  {/if}
+{/if}
+{#if last?.patterns?.length}
+  <section class="card" aria-label="Patterns that fit">
+    <h2>Patterns that fit, the best first</h2>
+    <ol>
+      {#each last.patterns as { id, template } (id)}
+        <li><a class="mono" href={route.with({ pattern: id })}>{template.slice(0, 200)}</a></li>
+      {/each}
+    </ol>
+  </section>
+{/if}
+{#if rows?.length}
+  <div class="columns">
+    <Histogram {project} {query} />
+    <TopValues {project} {query} {attributes} />
+  </div>
+{/if}
+{#if !first.error}
+  <Entries
+    label="Records"
+    {rows}
+    column={{ title: 'Source', text: ({ source }) => source, width: 9 }}
+    more={facts}
+    empty={Object.keys(query).length > 0
+      ? 'No record matches.'
+      : 'No records yet. Upload a log under Files, or see Sources for how to send lines.'}
+  />
+{/if}
+{#if rows?.length === 0 && hasRange}
+  <p>
+    Records have the times of their lines, which can be old. <a href={route.with(rangeParameters({}))}>
+      Search all time
+    </a>
+  </p>
+{/if}
+{#if rows && last?.cursor}
+  <div class="row">
+    {#if rows.length < ROWS_MAX}
+      <Action label="More" run={more} />
+      <span class="muted">{plural(rows.length, 'record')} so far.</span>
+    {:else}
+      <span class="muted">Only the first {count(rows.length)} are shown. Choose a shorter range for others.</span>
+    {/if}
+  </div>
+{/if}
+{#if first.value}<Index {project} />{/if}
+
+<style>
+  li {
+    padding-top: 0.4rem;
+  }
+</style>

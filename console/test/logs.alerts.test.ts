@@ -1,0 +1,142 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect, onTestFinished } from 'vitest';
+import { spanOf, spanText } from '../src/pages/logs/alerts/text';
+import { act, api, button, checkView, MARKUP, shows, test } from './browser';
+import { createProject, PROJECTS, records } from './logs';
+
+test('a rule is tried, fires, leads to its records and is silenced', async ({ page }) => {
+  const alerts = `${PROJECTS}/payments/alerts`;
+  const lines = [17, 18, 19].map((order) => `level=error msg="payment of order ${order} failed"`);
+  const send = (source: string, body: unknown[]) =>
+    api.http('POST', `${PROJECTS}/payments/logs`, { query: { source }, body });
+  await createProject('payments');
+  await send('web', lines);
+  await expect.poll(async () => (await records('payments')).length).toBe(3);
+  await page.goto('/#/logs?name=payments&tab=alerts');
+  await shows(page.getByRole('main'), 'Nothing watches this project yet');
+  await button(page, 'Channels').click();
+  await act(page, 'Add a channel', 'Save', { Id: 'ops', Room: 'payment-alerts' });
+  await button(page, 'Test ops').click();
+  await shows(page.getByRole('status'), /The test is (not )?delivered/);
+
+  await button(page, 'Rules').click();
+  await button(page, 'Add a rule').click();
+  await page.getByText('Name, severity, timing and labels').click();
+  const fields = { Id: 'errors', Threshold: '2', Window: 'soon', 'Group by': 'source', 'Evaluate every': '1s' };
+  for (const [label, text] of Object.entries(fields)) await page.getByLabel(label, { exact: true }).fill(text);
+  await page.getByLabel('Level').selectOption('error');
+  await page.getByLabel('ops').check();
+  await button(page, 'Save').click();
+  await shows(page.locator('[name=window_ms] + small'), 'must be a duration');
+  await page.getByLabel('Window').fill('10m');
+  await button(page, 'Dry run').click();
+  await shows(page.getByRole('table', { name: 'Dry run' }), /3 records in 10 min.*source: web/);
+  await button(page, 'Save').click();
+  await shows(
+    page.getByRole('table', { name: 'Rules' }),
+    /more than 2 records in 10m, error and above, by source ?ops/,
+  );
+
+  await send('web', lines);
+  await button(page, 'Firing and history').click();
+  const firing = page.getByRole('table', { name: 'Alerts' });
+  await shows(firing, /errors.*firing.*source: web; 3 records/);
+  await shows(page.getByRole('table', { name: 'History' }), 'firing');
+  await button(firing, 'Details').click();
+  await checkView(page, 'logs-alerts');
+  await act(page, 'Silence', 'Silence', { Comment: MARKUP });
+  await page.getByRole('link', { name: 'Search around that time' }).click();
+  await shows(page.getByRole('group', { name: 'Filters' }), 'source: web');
+  await shows(page.getByRole('table', { name: 'Records' }), 'order 19 failed');
+
+  await send('till', Array(3).fill({ level: 'error', msg: MARKUP }));
+  await page.getByRole('link', { name: 'Alerts' }).click();
+  await button(firing.getByRole('row', { name: /source: till/ }), 'Details').click();
+  await shows(page.getByRole('region', { name: 'Alert of errors' }), 'onerror=alert(1)>');
+  await button(page, 'Silences').click();
+  await shows(page.getByRole('table'), /rule: errors, source: web ?active/);
+  await shows(page.getByRole('table'), MARKUP);
+  await act(page, 'Delete the silence', 'Delete');
+  await expect.poll(() => api.http('GET', `${alerts}/silences`)).toMatchObject({ data: [] });
+});
+
+test('a rule of each kind is added, and saving it again changes nothing else', async ({ page }) => {
+  const rules = `${PROJECTS}/kinds/alerts/rules`;
+  const query = 'sum(rate({service_name="web"}[1m]))';
+  const kinds = {
+    absence: [
+      { Filters: 'source: web', Window: '90s' },
+      { filters: { source: 'web' }, window_ms: 90_000 },
+    ],
+    pattern: [{}, { pattern_id: '', level: 'unknown' }],
+    anomaly: [{ Window: '0.5h' }, { window_ms: 1_800_000, sensitivity: 'medium' }],
+    query: [
+      { 'LogQL metric query': query, Threshold: '0.5' },
+      { query, threshold: 0.5 },
+    ],
+  } as const;
+  await createProject('kinds');
+  await page.goto('/#/logs?name=kinds&tab=alerts&view=rules');
+  for (const [type, [fields, stored]] of Object.entries(kinds)) {
+    await button(page, 'Add a rule').click();
+    await page.getByLabel('Kind', { exact: true }).selectOption(type);
+    for (const [label, text] of Object.entries({ Id: type, ...fields }))
+      await page.getByLabel(label, { exact: true }).fill(text);
+    await button(page, 'Save').click();
+    await button(page, `Edit ${type}`).click();
+    await button(page, 'Dry run').click();
+    await page.getByRole('table', { name: 'Dry run' }).waitFor();
+    await page.getByLabel('Enabled').uncheck();
+    await button(page, 'Save').click();
+    await expect.poll(() => api.http('GET', `${rules}/${type}`)).toMatchObject({ type, enabled: false, ...stored });
+    await page.getByRole('region').waitFor({ state: 'detached' });
+  }
+  await act(page, 'Delete the rule query', 'Delete');
+  await expect.poll(() => page.getByRole('table').getAttribute('aria-rowcount')).toBe('4');
+});
+
+test('a webhook shows its secret, fails its test, and gets the dead letter again', async ({ page }) => {
+  let status = 503;
+  const delivered: unknown[] = [];
+  const receiver = createServer((request, response) => {
+    if (status === 200) delivered.push(request.url);
+    request.resume().on('end', () => response.writeHead(status, { connection: 'close' }).end());
+  }).listen(0, '127.0.0.1');
+  onTestFinished(() => void receiver.close());
+  await once(receiver, 'listening');
+  await createProject('hooks');
+  await page.goto('/#/logs?name=hooks&tab=alerts&view=channels');
+  await button(page, 'Add a channel').click();
+  await page.getByLabel('Id', { exact: true }).fill('pager');
+  await page.getByLabel('Type').selectOption('webhook');
+  await page.getByLabel('URL').fill(`http://127.0.0.1:${(receiver.address() as AddressInfo).port}/token`);
+  await page.getByLabel('Secret').fill('short');
+  await button(page, 'Save').click();
+  await shows(page.locator('[name=secret] + small'), 'secret');
+  await page.getByLabel('Secret').fill('');
+  await button(page, 'Save').click();
+  await shows(page.getByRole('region', { name: 'Secret of pager' }), 'whsec_');
+  await button(page, 'Close').click();
+  await act(page, 'Edit pager', 'Save', { Attempts: '3' });
+
+  await button(page, 'Test pager').click();
+  // A busy server answers before the attempt has ended.
+  await shows(page.getByRole('alert').or(page.getByRole('status')), /has failed.*503|not delivered yet/);
+  await page.keyboard.press('Escape');
+  await page.getByRole('link', { name: 'pager has 1 dead letter.' }).click();
+  await shows(page.getByRole('table', { name: 'Dead letters' }), /alert\.test.*503/);
+  await button(page, 'Show').click();
+  await shows(page.getByRole('group', { name: 'Notification' }), 'This is a test');
+  status = 200;
+  await button(page, 'Redrive').click();
+  await expect.poll(() => delivered).toEqual(['/token']);
+  await shows(page.getByRole('main'), 'No dead letters');
+});
+
+test('a duration is shown exactly, and read again', () => {
+  const texts = ['0s', '1500ms', '90s', '5m', '36h', '7d'];
+  expect(texts.map((text) => spanText(spanOf(text, 'for_ms')))).toEqual(texts);
+  expect(() => spanOf('5', 'for_ms')).toThrow("'for_ms' must be a duration");
+});
