@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLException;
 
 /** Calls webhooks and sends e-mail, on the event loop of the sources. Thread-safe. */
 public final class NotificationNetwork implements Outside {
@@ -77,9 +78,15 @@ public final class NotificationNetwork implements Outside {
             // A client for each message, because only closing a client ends its connection.
             MailClient client = MailClient.create(vertx, smtp);
             var _ = result.whenComplete((sent, failure) -> client.close());
-            client.sendMail(message).onComplete(result::complete, result::completeExceptionally);
+            client.sendMail(message)
+                    .onComplete(result::complete, failure -> result.completeExceptionally(reason(failure)));
         });
         return result;
+    }
+
+    /** Vert.x wraps a failed handshake in an exception that does not say why. */
+    private static Throwable reason(Throwable failure) {
+        return failure.getCause() instanceof SSLException cause ? cause : failure;
     }
 
     /** It reads the files each time, so they can be replaced while the server runs. */

@@ -327,6 +327,7 @@ class SettingsTest {
         others.put("logs.allowed_ports", "[514, 5140-5149]");
         others.put("logs.allowed_folders", "[/var/log]");
         others.put("logs.commands", "{app-journal: journalctl -f}");
+        others.put("logs.allowed_hosts", "[127.0.0.1:8080]");
         others.put("logs.webhook_hosts", "[127.0.0.1:8080]");
         others.put("logs.mail_recipients", "[ops@example.com]");
         others.put("logs.smtp_host", "127.0.0.1");
@@ -336,7 +337,6 @@ class SettingsTest {
         others.put("logs.smtp_user", "ada");
         others.put("logs.smtp_password_file", "password");
         others.put("logs.smtp_from", "ada@example.com");
-        others.put("logs.allowed_hosts", "[127.0.0.1:8080]");
     }
 
     private static void putEdges(Map<String, String> others) {
