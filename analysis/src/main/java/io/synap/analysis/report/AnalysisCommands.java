@@ -60,7 +60,7 @@ public final class AnalysisCommands {
     private static final LogCommand DELETE = LogCommand.of(
                     "logs.delete_analysis", Right.CONFIGURE, "Cancels an analysis, or deletes one that has ended.")
             .at("DELETE", ANALYSIS)
-            .takes(ONE + " hard?:boolean")
+            .takes(ONE + " hard?:boolean cancel_only?:boolean")
             .answers("id:string status:string deleted:boolean removed:boolean");
     private static final LogCommand COMPARE = LogCommand.of(
                     "logs.compare_analyses", Right.READ, "Shows what has changed since an earlier analysis.")
@@ -231,6 +231,10 @@ public final class AnalysisCommands {
 
     private Reply delete(Request request) {
         boolean hard = request.flag("hard");
+        boolean cancelsOnly = request.flag("cancel_only");
+        if (hard && cancelsOnly) {
+            throw Request.invalid("hard and cancel_only exclude each other");
+        }
         AnalysisId id = id(request);
         Ledger ledger = ledger(id.project());
         Runner present = runner();
@@ -239,7 +243,7 @@ public final class AnalysisCommands {
                     if (before.deletedMs() != 0 && !hard) {
                         throw AnalysisId.notFound(id.text());
                     }
-                    return before.hasEnded()
+                    return before.hasEnded() && !cancelsOnly
                             ? before.deleted(now)
                             : before.ended(Analysis.CANCELLED, "it was cancelled", null, now);
                 })

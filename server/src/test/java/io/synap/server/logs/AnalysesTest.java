@@ -181,6 +181,16 @@ class AnalysesTest {
     }
 
     @Test
+    void lateCancellationKeepsTheResult() {
+        String path = analyses.path("/analyses/" + analyses.of(LOG).path("id").asText());
+
+        server.delete(path + "?cancel_only=true").ok();
+        assertThat(server.delete(path + "?cancel_only=true&hard=true").code()).isEqualTo("INVALID_ARGUMENT");
+
+        assertThat(server.get(path).text()).contains("\"result\"");
+    }
+
+    @Test
     void deletionIsSoftUnlessHard() {
         String id = analyses.of(LOG).path("id").asText();
         String path = analyses.path("/analyses/" + id);
