@@ -30,8 +30,8 @@ export async function createProject(id: string, settings: object = {}): Promise<
 }
 
 /** Returns the id of the file when it is mined. */
-export async function upload(project: string, content: Uint8Array): Promise<string> {
-  const options = { query: { name: 'shop.log', wait: true }, body: content, timeoutMs: 90_000 };
+export async function upload(project: string, content: Uint8Array, name = 'shop.log'): Promise<string> {
+  const options = { query: { name, wait: true }, body: content, timeoutMs: 90_000 };
   return (await api.http<{ id: string }>('POST', `${PROJECTS}/${project}/files`, options)).id;
 }
 

@@ -4,6 +4,7 @@
   import { route } from '$lib/route.svelte';
   import { Action, Cut, figure, Problem, Table, type Column } from '$ui';
   import { path } from 'synap-client';
+  import { nameOf, start } from './analyses/api';
   import { call, list, recordsLink, summary, type Processed } from './api';
   import Filter from './Filter.svelte';
   import Preview from './preview/Preview.svelte';
@@ -38,7 +39,7 @@
     figure('Lines', 7, ({ lines }) => lines),
     { title: 'Problems', text: ({ problems }) => summary(problems), width: 9 },
     { title: 'Uploaded', text: ({ created_ms }) => second(created_ms), width: 11.5 },
-    { title: 'Actions', cell: actions, width: 6.5 },
+    { title: 'Actions', cell: actions, width: 11.5 },
   ];
 
   function choose(chosen: FileList | null | undefined) {
@@ -75,6 +76,11 @@
   </span>
 {/snippet}
 {#snippet actions(file: StoredFile)}
+  <Action
+    label="Analyse"
+    title="Analyse {file.name}"
+    run={() => start(project, { file: file.id, name: nameOf(file.name) })}
+  />
   <Action label="Delete" title="Delete {file.name}" danger run={() => remove(file)}>
     <p>This removes the records of the file, and cannot be undone. Patterns keep their counts.</p>
   </Action>

@@ -5,8 +5,12 @@
 
   interface Props {
     fields: { name: string; label: string; placeholder?: string; options?: Record<string, string> }[];
+    /** The text of the button. */
+    submit?: string;
+    /** Also called if no filter has changed. */
+    onapply?: () => void;
   }
-  let { fields }: Props = $props();
+  let { fields, submit = 'Filter', onapply }: Props = $props();
 
   /** What was typed lasts until the address changes. */
   const applied = $derived(JSON.stringify(fields.map(({ name }) => [name, route.get(name) ?? ''])));
@@ -14,6 +18,7 @@
 
   function apply() {
     route.replace(Object.fromEntries(Object.entries(values).map(([name, value]) => [name, value.trim() || undefined])));
+    onapply?.();
   }
 
   function set(name: string, value: string, atOnce: boolean) {
@@ -22,7 +27,7 @@
   }
 </script>
 
-<Form inline submit="Filter" run={apply}>
+<Form inline {submit} run={apply}>
   {#each fields as field (field.name)}
     <Field
       type="search"

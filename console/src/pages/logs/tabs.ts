@@ -1,7 +1,11 @@
 import type { Component } from 'svelte';
 import Alerts from './alerts/Alerts.svelte';
+import Analyses from './analyses/Analyses.svelte';
 import type { Project } from './api';
 import Files from './Files.svelte';
+import Anomalies from './findings/Anomalies.svelte';
+import Correlations from './findings/Correlations.svelte';
+import Timeline from './findings/Timeline.svelte';
 import Patterns from './Patterns.svelte';
 import Search from './search/Search.svelte';
 import Sources from './Sources.svelte';
@@ -20,6 +24,10 @@ export const TABS: Record<string, { title: string; component: Component<TabProps
   tail: { title: 'Live tail', component: Tail },
   search: { title: 'Search', component: Search },
   patterns: { title: 'Patterns', component: Patterns },
+  anomalies: { title: 'Anomalies', component: Anomalies },
+  correlations: { title: 'Correlations', component: Correlations },
+  timeline: { title: 'Timeline', component: Timeline },
+  analyses: { title: 'Analyses', component: Analyses },
   alerts: { title: 'Alerts', component: Alerts },
   sources: { title: 'Sources', component: Sources },
   files: { title: 'Files', component: Files },

@@ -1,0 +1,122 @@
+<script lang="ts">
+  import { count, duration, percent, plural, second } from '$lib/format';
+  import type { Columns } from '$lib/history.svelte';
+  import { route } from '$lib/route.svelte';
+  import { Chart, Facts, figure, Table, type Column } from '$ui';
+  import { summary as counted } from '../api';
+  import { linesLink } from '../findings/address';
+  import Findings from '../findings/Findings.svelte';
+  import Pairs from '../findings/Pairs.svelte';
+  import type { Analysis, OfPattern, Result, TopPattern } from './api';
+  import Bottlenecks from './Bottlenecks.svelte';
+  import Comparison from './Comparison.svelte';
+
+  let { analysis, result }: { analysis: Analysis; result: Result } = $props();
+
+  const { summary, quality, patterns, anomalies, correlations, bottlenecks, timeline } = $derived(result);
+  /** The lines of a room are not in the project. */
+  const project = $derived(analysis.kind === 'room' ? undefined : analysis.project);
+  const parts = $derived({
+    classes: 'Patterns and classes',
+    anomalies: `Anomalies (${count(summary.anomalies)})`,
+    correlations: `Correlations (${count(summary.correlations)})`,
+    bottlenecks: 'Bottlenecks',
+    comparison: 'Compare',
+  });
+  const part = $derived(Object.keys(parts).find((name) => name === route.get('part')) ?? 'classes');
+  const omissions = $derived([
+    ...(summary.partial ? [`Not all was read: ${summary.partial}.`] : []),
+    ...summary.limits_reached,
+  ]);
+  const steps: Columns = $derived([
+    timeline.map((step) => step.start_ms / 1000),
+    timeline.map((step) => step.count),
+    timeline.map((step) => step.errors),
+  ]);
+
+  const pattern: Column<OfPattern> = $derived.by(() => {
+    const lines = { source: analysis.file, from: summary.first_ms ?? 0, to: (summary.last_ms ?? 0) + 1 };
+    const href = project ? (row: OfPattern) => linesLink(project, { ...lines, pattern: row.pattern_id }) : undefined;
+    return { title: 'Pattern', text: ({ template }) => template, href, mono: true };
+  });
+  const isError = ({ category }: TopPattern) => category !== 'none';
+  const columns: Column<TopPattern>[] = $derived([
+    pattern,
+    figure('Entries', 6.5, (row) => row.count),
+    { title: 'Class', text: (row) => (isError(row) ? row.category : 'no error'), width: 8 },
+    { title: 'Severity', text: (row) => (isError(row) ? row.severity : ''), width: 6 },
+    figure('Confidence', 7.5, (row) => (isError(row) ? row.confidence : undefined), percent),
+    { title: 'Evidence', text: ({ evidence }) => evidence.map(({ matched }) => matched).join(', '), width: 13 },
+  ]);
+</script>
+
+{#snippet rest(shown: number, total: number, none: string)}
+  {#if total === 0}<p class="card">{none}</p>
+  {:else if total > shown}<p class="muted">An analysis keeps only the first {shown}.</p>{/if}
+{/snippet}
+
+{#if omissions.length > 0}<p class="banner warn">This result is partial. {omissions.join(' ')}</p>{/if}
+{#if summary.records === 0}
+  <p class="card">The input had no records. Start an analysis with another range or level.</p>
+{:else}
+  <div class="columns">
+    <Chart title="Entries per {duration(timeline[0]?.width_ms)}" lines={['all', 'errors']} columns={steps} bars />
+    <div class="card stack">
+      <Facts
+        facts={[
+          {
+            name: 'Records',
+            value: count(summary.records),
+            note: `with ${plural(summary.errors, 'error')}, in ${plural(summary.patterns, 'pattern')}`,
+          },
+          {
+            name: 'From',
+            value: second(summary.first_ms),
+            note: `for ${duration((summary.last_ms ?? 0) - (summary.first_ms ?? 0))}`,
+          },
+          { name: 'Classes', value: counted(summary.classes) },
+          {
+            name: 'Quality score',
+            value: percent(quality.score),
+            note: 'of the input and the evidence',
+          },
+          { name: 'Accuracy', value: percent(quality.accuracy), note: 'have a known format and a pattern' },
+          { name: 'Completion', value: percent(quality.completion), note: 'of the input was read' },
+          { name: 'Confidence', value: percent(quality.confidence), note: 'in the classes' },
+        ]}
+      />
+    </div>
+  </div>
+  <div class="row" role="group" aria-label="Parts of the result">
+    {#each Object.entries(parts) as [name, label] (name)}
+      <button aria-pressed={name === part} onclick={() => route.replace({ part: name })}>{label}</button>
+    {/each}
+  </div>
+  {#if part === 'classes'}
+    {@const rows = [...patterns.filter(isError), ...patterns.filter((each) => !isError(each))]}
+    <Table label="Patterns" {rows} {columns} key={(row) => row} empty="No patterns." />
+    {#if summary.patterns > rows.length}<p class="muted">
+        An analysis keeps the most frequent patterns and errors.
+      </p>{/if}
+  {:else if part === 'anomalies'}
+    {#if anomalies.length > 0}<Findings findings={anomalies} {project} source={analysis.file} />{/if}
+    {@render rest(anomalies.length, summary.anomalies, 'Nothing is unusual.')}
+  {:else if part === 'correlations'}
+    {#if correlations.length > 0}<Pairs pairs={correlations} {project} />{/if}
+    {@render rest(
+      correlations.length,
+      summary.correlations,
+      'No pattern comes with an error more often than chance explains.',
+    )}
+  {:else if part === 'bottlenecks'}
+    <Bottlenecks rows={bottlenecks} {pattern} />
+  {:else}
+    <Comparison {analysis} {pattern} />
+  {/if}
+{/if}
+
+<style>
+  .columns {
+    align-items: stretch;
+  }
+</style>

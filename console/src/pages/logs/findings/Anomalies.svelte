@@ -1,0 +1,38 @@
+<script lang="ts">
+  import { count, duration, plural } from '$lib/format';
+  import { route } from '$lib/route.svelte';
+  import { path } from 'synap-client';
+  import type { TabProps } from '../tabs';
+  import { names, SENSITIVITY } from './address';
+  import Calculated from './Calculated.svelte';
+  import Findings, { KINDS } from './Findings.svelte';
+  import Nothing from './Nothing.svelte';
+  import type { Anomalies } from './types';
+
+  let { id }: TabProps = $props();
+
+  const fields = [
+    SENSITIVITY,
+    { name: 'kind', label: 'Kind', options: { '': 'All', ...KINDS } },
+    { name: 'source', label: 'Source', placeholder: 'id of a source or file' },
+  ];
+  const body = $derived({ sensitivity: route.get('sensitivity'), kinds: names('kind'), source: route.get('source') });
+</script>
+
+<Calculated route={path`/${id}/anomalies`} {fields} {body}>
+  {#snippet children({ findings, total, records, window_ms }: Anomalies)}
+    {#if total === 0}
+      <Nothing project={id} {records}>
+        Nothing is unusual in this range, judged by {plural(records, 'record')}.
+        {#if body.sensitivity !== 'high'}A higher sensitivity also shows weak cases.{/if}
+      </Nothing>
+    {:else}
+      <p class="muted">
+        {plural(total, 'anomaly', 'anomalies')}, judged by {plural(records, 'record')} in windows of
+        {duration(window_ms)}. Errors come first, and then the highest scores. A score of 1 just passes the threshold.
+        {#if total > findings.length}Only the first {count(findings.length)} are shown; choose a range or a kind.{/if}
+      </p>
+      <Findings {findings} project={id} source={body.source} />
+    {/if}
+  {/snippet}
+</Calculated>

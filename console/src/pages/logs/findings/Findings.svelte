@@ -1,0 +1,80 @@
+<!-- @component Anomalies, each with its explanation. -->
+<script lang="ts" module>
+  export const KINDS = {
+    new_pattern: 'New pattern',
+    frequency: 'Change of frequency',
+    mix: 'Unusual mix',
+    session: 'Unusual session',
+    value: 'Unusual value',
+    silence: 'Silence',
+  };
+</script>
+
+<script lang="ts">
+  import { count, duration, plural, second } from '$lib/format';
+  import { link } from '$lib/route.svelte';
+  import Level from '../Level.svelte';
+  import { linesLink, type Lines } from './address';
+  import type { Finding } from './types';
+
+  interface Props {
+    findings: Finding[];
+    /** Undefined if no project has the lines; there are no links then. */
+    project?: string;
+    /** The only source that was read. */
+    source?: string | null;
+  }
+  let { findings, project, source: only }: Props = $props();
+
+  const MINUTE_MS = 60_000;
+
+  function linesOf({ kind, from_ms, to_ms, observed, expected, pattern_id, source, session }: Finding): Lines {
+    if (kind === 'session' && session) return { q: JSON.stringify(session), source: only };
+    // What is missing shows only beside the lines before and after it.
+    const lacks = kind === 'silence' || (kind === 'frequency' && observed < expected);
+    const margin = lacks ? to_ms - from_ms : 0;
+    return { from: from_ms - margin, to: to_ms + margin, pattern: pattern_id, source: source ?? only };
+  }
+</script>
+
+<div class="stack" role="list" aria-label="Anomalies">
+  {#each findings as finding, at (at)}
+    {@const { kind, level, from_ms, to_ms, score, template, pattern_id, source, session } = finding}
+    {@const related = finding.related_pattern_ids.length}
+    <div class="card stack" role="listitem">
+      <div class="row">
+        <strong>{KINDS[kind]}</strong>
+        <Level {level} />
+        <span>{second(from_ms)}{to_ms - from_ms >= 1000 ? ` for ${duration(to_ms - from_ms)}` : ''}</span>
+        <span class="muted">score {count(score)}</span>
+      </div>
+      {#if template}<code>{template}</code>{/if}
+      {#if session}<p>Session <code>{session}</code></p>{/if}
+      {#if source && !template}<p>Source <code>{source}</code></p>{/if}
+      <p>
+        {finding.explanation}
+        {#if related > 0}{plural(related, 'further pattern')} did the same.{/if}
+      </p>
+      {#if project}
+        <div class="row links">
+          <a href={linesLink(project, linesOf(finding))}>Show its lines</a>
+          <a href={linesLink(project, { from: from_ms - MINUTE_MS, to: to_ms + MINUTE_MS, source: only })}>
+            All lines of that time
+          </a>
+          {#if pattern_id}<a href={link('logs', { name: project, tab: 'patterns', pattern: pattern_id })}>
+              Pattern
+            </a>{/if}
+        </div>
+      {/if}
+    </div>
+  {/each}
+</div>
+
+<style>
+  .stack {
+    gap: 0.4rem;
+  }
+  .links {
+    column-gap: 1rem;
+  }
+</style>
