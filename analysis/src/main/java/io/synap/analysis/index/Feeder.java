@@ -55,6 +55,9 @@ final class Feeder implements AutoCloseable {
     private @Nullable Path temporary;
     private @Nullable IndexFiles files;
     private boolean rebuilds;
+    /** After a failed write it counts as paused until a commit succeeds, because the buffer hides a full disk. */
+    private boolean recovers;
+
     private boolean isPublished = true;
     private boolean isCommitted = true;
     private long sweepNanos = System.nanoTime();
@@ -76,7 +79,6 @@ final class Feeder implements AutoCloseable {
         while (demand.await(behind.isEmpty() ? sweepNanos - System.nanoTime() : 0)) {
             try {
                 round();
-                retryPause = Duration.ZERO;
             } catch (SynapClientException unavailable) {
                 // Without a leader, for example. Each step has left the positions as the documents are.
                 LOG.debug("the search index cannot read the rooms", unavailable);
@@ -120,11 +122,15 @@ final class Feeder implements AutoCloseable {
         if (!isPublished && (!wanted.isEmpty() || endsRebuild || isOver(publishedNanos, PUBLISH_PAUSE))) {
             publish(open);
         }
-        report(adds);
-        if (!isCommitted && isOver(committedNanos, COMMIT_PAUSE)) {
+        if (!isCommitted && (isOver(committedNanos, COMMIT_PAUSE) || (recovers && behind.isEmpty()))) {
             open.commit();
             isCommitted = true;
             committedNanos = System.nanoTime();
+            recovers = false;
+            retryPause = Duration.ZERO;
+        }
+        if (!recovers) {
+            report(adds);
         }
     }
 
@@ -266,6 +272,7 @@ final class Feeder implements AutoCloseable {
 
     private void rebuild(String reason) {
         rebuilds = true;
+        recovers = false;
         store.counters().indexRebuilds.increment();
         report(new IndexStatus(State.REBUILDING, reason, store.clock().millis(), reason));
     }
@@ -291,6 +298,7 @@ final class Feeder implements AutoCloseable {
     }
 
     private void pause(Throwable failure) {
+        recovers = true;
         // The reason reaches all who may search, so only the log has the names of files.
         LOG.warn("the search index cannot be written: {}", failure.toString());
         LOG.debug("the failure of the search index", failure);
