@@ -137,6 +137,7 @@ test('the class of a pattern is explained, corrected, and changed by a rule', as
   await shows(rules, 'Category: external');
   await button(rules, 'Save').click();
   await shows(row, 'external');
+  await shows(details, 'Category: external');
   await page.getByLabel('Rules as YAML').fill('');
   await button(rules, 'Save').click();
   await shows(row, 'infrastructure');

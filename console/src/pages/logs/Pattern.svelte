@@ -61,7 +61,8 @@
     };
   }
 
-  function refresh() {
+  /** Also refreshes the list. */
+  export function refresh() {
     pattern.refresh();
     onchange();
   }

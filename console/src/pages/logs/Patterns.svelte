@@ -19,7 +19,6 @@
   const level = $derived(route.get('level'));
   const category = $derived(route.get('category'));
   const severity = $derived(route.get('severity'));
-  let editsRules = $state(false);
   const order = $derived(route.get('order'));
   const ignored = $derived(route.get('ignored'));
   const selected = $derived(route.get('pattern'));
@@ -31,7 +30,7 @@
   }, 10_000);
 
   const orders = { '': 'Most frequent', last_seen_ms: 'Last seen', first_seen_ms: 'Newest patterns' };
-  const severities = { '': 'All', ...Object.fromEntries(SEVERITIES.map((each) => [each, `${each} and above`])) };
+  const severities = { '': 'All', ...Object.fromEntries(SEVERITIES.map((each) => [each, `≥ ${each}`])) };
   const columns: Column<Pattern>[] = [
     { title: 'Entries', text: (row) => count(row.count), numeric: true, width: 6.5 },
     { title: 'Level', cell: highestLevel, width: 5 },
@@ -41,22 +40,32 @@
       href: (row) => route.with({ pattern: row.id }),
       mono: true,
     },
-    { title: 'Category', text: (row) => (row.category === 'none' ? '' : row.category), width: 7.5 },
+    { title: 'Category, confidence', cell: verdict, width: 12 },
     { title: 'Severity', cell: classSeverity, width: 6 },
-    {
-      title: 'Confidence',
-      text: (row) => (row.category === 'none' ? '' : percent(row.confidence)),
-      numeric: true,
-      width: 7,
-    },
-    { title: 'Last seen', text: (row) => second(row.last_seen_ms), width: 11.5 },
+    { title: 'Last seen', text: (row) => second(row.last_seen_ms).slice(0, 16), width: 10 },
   ];
+
+  let editsRules = $state(false);
+  let details = $state<Details>();
+
+  function rulesSaved() {
+    if (details) details.refresh();
+    else patterns.refresh();
+  }
 </script>
 
+{#snippet verdict({ category, confidence }: Pattern)}
+  {#if category !== 'none'}{category} <span class="muted">{percent(confidence)}</span>{/if}
+{/snippet}
 {#snippet classSeverity(row: Pattern)}<Severity severity={row.class_severity} />{/snippet}
 {#snippet highestLevel(row: Pattern)}<Level level={row.severity} />{/snippet}
 
-{#if selected}{#key selected}<Details project={id} id={selected} onchange={patterns.refresh} />{/key}{/if}
+{#if selected}{#key selected}<Details
+      bind:this={details}
+      project={id}
+      id={selected}
+      onchange={patterns.refresh}
+    />{/key}{/if}
 <Filter
   fields={[
     { name: 'search', label: 'Search' },
@@ -80,6 +89,6 @@
 />
 <Cut list={patterns.value} advice="Search for others." />
 {#if editsRules}
-  <Rules project={id} onsaved={patterns.refresh} onclose={() => (editsRules = false)} />
+  <Rules project={id} onsaved={rulesSaved} onclose={() => (editsRules = false)} />
 {/if}
 <div><button aria-expanded={editsRules} onclick={() => (editsRules = true)}>Rules for categories</button></div>

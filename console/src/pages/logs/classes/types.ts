@@ -22,6 +22,6 @@ export const CATEGORIES = {
   infrastructure: 'infrastructure',
   configuration: 'configuration',
   external: 'external',
-  none: 'none (no error)',
+  none: 'no error',
 };
 export const SEVERITIES = ['low', 'medium', 'high', 'critical'];

@@ -90,7 +90,7 @@
     {rows}
     column={{ title: 'Source', text: ({ source }) => source, width: 9 }}
     more={facts}
-    empty={Object.keys(query).length > 0
+    empty={Object.keys(query).length > 0 || last?.partial || last?.index.behind_batches
       ? 'No record matches.'
       : 'No records yet. Upload a log under Files, or see Sources for how to send lines.'}
   />
