@@ -82,8 +82,7 @@ final class QueryCondition implements Condition {
 
     @Override
     public Optional<Outcome> evaluate(Moment moment) {
-        // Unlike lag(), a search waits a moment for the index.
-        if (index.streams(project, 0, 0, TIME_MAX).lag().millis() > trigger.delayMs() + INDEX_WAIT_MILLIS) {
+        if (index.awaitedLag(project).millis() > trigger.delayMs() + INDEX_WAIT_MILLIS) {
             return Optional.empty();
         }
         long end = moment.millis() - trigger.delayMs();

@@ -12,6 +12,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** What a search looks for in the records of one project. Immutable. */
@@ -31,6 +33,23 @@ public final class Criteria {
         this.fromNanos = fromNanos;
         this.toNanos = toNanos;
         this.condition = condition;
+    }
+
+    /**
+     * Records by their time and their stream. The range includes its start, and not its end.
+     *
+     * @param streams tests the labels
+     * @param substrings texts that the bodies must contain. They are a hint: other records can be found too
+     */
+    public static Criteria ofStreams(
+            String project,
+            long fromNanos,
+            long toNanos,
+            Predicate<SortedMap<String, String>> streams,
+            List<String> substrings) {
+        List<Condition> all = new ArrayList<>(List.of(new Condition.Labels(streams)));
+        substrings.forEach(each -> all.add(Phrase.hint(each)));
+        return new Criteria(project, fromNanos, toNanos, new Condition.All(all));
     }
 
     /**

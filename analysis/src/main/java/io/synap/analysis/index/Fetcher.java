@@ -4,76 +4,92 @@ import io.synap.analysis.records.RecordQuery;
 import io.synap.analysis.records.RecordQuery.Found;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.error.SynapClientException;
-import io.synap.client.room.RoomEvent;
 import io.synap.protocol.error.ErrorCode;
-import java.util.LinkedHashMap;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.SequencedMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the records that a search has found from their room, and keeps the last few events. Confined to one thread. */
+/**
+ * Reads the records that a search has found from their room. The search names the next ones in advance, so an event is read once for
+ * all of them, also if the times of many events overlap. Confined to one thread.
+ */
 final class Fetcher {
-    private static final int EVENTS_MAX = 64;
-    /** Each takes some hundred KB. */
-    private static final int DECODED_MAX = 8;
-    /** Decoding all records of an event takes about as long as decoding so many one by one. */
-    private static final int SINGLE_READS_MAX = 4;
+    private static final int AHEAD_MIN = 128;
+    private static final int AHEAD_MAX = 8192;
 
-    private static final class Event {
-        final @Nullable RoomEvent<byte[]> stored;
-        int reads;
+    /** Of the JSON of the records that are decoded in advance. Their objects take several times as much. */
+    private static final int HELD_BYTES_MAX = 2 << 20;
 
-        Event(@Nullable RoomEvent<byte[]> stored) {
-            this.stored = stored;
-        }
-    }
+    private record Held(Found record, int bytes) {}
 
     private final ProjectRooms rooms;
-    private final LinkedHashMap<Long, Event> events = new LinkedHashMap<>(16, 0.75f, true);
-    private final LinkedHashMap<Long, List<Found>> decoded = new LinkedHashMap<>(16, 0.75f, true);
+    /** The indexes of the records that are not decoded yet, by the offsets of their events. */
+    private final Map<Long, BitSet> expected = new HashMap<>();
+
+    private final Map<Long, Held> held = new HashMap<>();
+    private long heldBytes;
+    private long decodedRecords;
+    private long decodedBytes;
 
     Fetcher(ProjectRooms rooms) {
         this.rooms = rooms;
+    }
+
+    /** How many records to name in advance. It starts low, because most searches want few. */
+    int ahead() {
+        long fitting = HELD_BYTES_MAX * decodedRecords / Math.max(1, decodedBytes);
+        return Math.clamp(Math.min(3 * decodedRecords, fitting), AHEAD_MIN, AHEAD_MAX);
+    }
+
+    /** Names the places that {@link #get} is asked for next, in place of those named before. */
+    void expect(List<Long> places) {
+        expected.clear();
+        held.clear();
+        heldBytes = 0;
+        for (long place : places) {
+            expected.computeIfAbsent(place / Documents.PLACES, _ -> new BitSet())
+                    .set((int) (place % Documents.PLACES));
+        }
     }
 
     /** Null if it was removed meanwhile. */
     @Nullable
     Found get(long place) {
         long offset = place / Documents.PLACES;
+        BitSet indexes = expected.get(offset);
         int index = (int) (place % Documents.PLACES);
-        List<Found> all = decoded.get(offset);
-        if (all == null) {
-            Event event = events.computeIfAbsent(offset, this::read);
-            trim(events, EVENTS_MAX);
-            if (event.stored == null) {
-                return null;
+        if (indexes != null && indexes.get(index)) {
+            BitSet now = new BitSet();
+            now.set(index);
+            if (heldBytes < HELD_BYTES_MAX) {
+                now.or(indexes);
             }
-            if (++event.reads <= SINGLE_READS_MAX) {
-                return RecordQuery.recordOf(rooms.project(), event.stored, index)
-                        .orElse(null);
-            }
-            event.reads = 0;
-            all = RecordQuery.recordsOf(rooms.project(), event.stored);
-            decoded.put(offset, all);
-            trim(decoded, DECODED_MAX);
+            indexes.andNot(now);
+            decode(offset, now);
         }
-        return index < all.size() ? all.get(index) : null;
+        Held found = held.remove(place);
+        if (found == null) {
+            return null;
+        }
+        heldBytes -= found.bytes();
+        return found.record();
     }
 
-    private static void trim(SequencedMap<Long, ?> cache, int size) {
-        if (cache.size() > size) {
-            cache.pollFirstEntry();
-        }
-    }
-
-    private Event read(long offset) {
+    private void decode(long offset, BitSet indexes) {
         try {
-            return new Event(rooms.rooms().get(rooms.records(), offset));
+            RecordQuery.recordsOf(
+                    rooms.project(), rooms.rooms().get(rooms.records(), offset), indexes, (record, bytes) -> {
+                        held.put(offset * Documents.PLACES + record.index(), new Held(record, bytes));
+                        heldBytes += bytes;
+                        decodedBytes += bytes;
+                        decodedRecords++;
+                    });
         } catch (SynapClientException failed) {
             if (!failed.is(ErrorCode.EVENT_NOT_FOUND) && !failed.is(ErrorCode.ROOM_NOT_FOUND)) {
                 throw failed;
             }
-            return new Event(null);
         }
     }
 }

@@ -1,7 +1,6 @@
 package io.synap.analysis.index;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.records.RecordQuery.Found;
 import io.synap.analysis.store.LogStore;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.analysis.upload.StoredFile;
@@ -9,14 +8,8 @@ import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomInfo;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Times are nanoseconds since 1970. A range includes its start, and not its end. The methods throw PROJECT_NOT_FOUND.
  */
 public final class LogIndex implements AutoCloseable {
-    /** Of {@link #streams}; more make the result partial. */
-    public static final int STREAMS_MAX = 10_000;
 
     private static final Duration WAIT_MAX = Duration.ofSeconds(5);
     /** Of compressed records; it takes about a second to index so many. */
@@ -35,28 +26,6 @@ public final class LogIndex implements AutoCloseable {
 
     /** @param partial whether the time was over, a limit was reached, or the index is rebuilt or paused */
     public record Result<T>(T value, boolean partial, Lag lag) {}
-
-    /** The records with the same labels; {@code bytes} are those of their bodies. */
-    public record LogStream(SortedMap<String, String> labels, long lines, long bytes) {}
-
-    /**
-     * Records by their time and their stream.
-     *
-     * @param streams tests the labels
-     * @param substrings texts that the bodies must contain. They are a hint: other records can be found too
-     */
-    public record Lines(
-            String project,
-            long fromNanos,
-            long toNanos,
-            Predicate<SortedMap<String, String>> streams,
-            List<String> substrings) {
-        private Criteria criteria() {
-            List<Condition> all = new ArrayList<>(List.of(new Condition.Labels(streams)));
-            substrings.forEach(each -> all.add(Phrase.hint(each)));
-            return new Criteria(project, fromNanos, toNanos, new Condition.All(all));
-        }
-    }
 
     private final LogStore store;
     private final Feeder feeder;
@@ -83,6 +52,11 @@ public final class LogIndex implements AutoCloseable {
     /** @param time after which the search returns what it has */
     public Search search(Criteria criteria, Duration time) {
         return search(criteria, time, WAIT_MAX);
+    }
+
+    /** Does not wait for the index. It sees all that an earlier search has seen. */
+    public Search searchAtOnce(Criteria criteria, Duration time) {
+        return search(criteria, time, Duration.ZERO);
     }
 
     private Search search(Criteria criteria, Duration time, Duration waitMax) {
@@ -129,57 +103,18 @@ public final class LogIndex implements AutoCloseable {
 
     /** How far behind the index is at this moment. */
     public Lag lag(String project) {
+        return lag(project, Duration.ZERO);
+    }
+
+    /** How far behind it is after the wait of a search. */
+    public Lag awaitedLag(String project) {
+        return lag(project, WAIT_MAX);
+    }
+
+    private Lag lag(String project, Duration waitMax) {
         try (Search search =
-                search(new Criteria(project, 0, 0, new Condition.All(List.of())), Duration.ZERO, Duration.ZERO)) {
+                search(new Criteria(project, 0, 0, new Condition.All(List.of())), Duration.ZERO, waitMax)) {
             return search.lag();
-        }
-    }
-
-    /** The streams that have records in a range, in no order. It reads no record. */
-    public Result<List<LogStream>> streams(String project, long fromNanos, long toNanos, Duration time) {
-        Map<SortedMap<String, String>, long[]> sums = new HashMap<>();
-        long[] others = new long[2];
-        Result<?> counted = count(new Lines(project, fromNanos, toNanos, labels -> true, List.of()), time, labels -> {
-            long[] sum = sums.size() < STREAMS_MAX
-                    ? sums.computeIfAbsent(labels, each -> new long[2])
-                    : sums.getOrDefault(labels, others);
-            return (timeNanos, bytes) -> {
-                sum[0]++;
-                sum[1] += bytes;
-            };
-        });
-        List<LogStream> all = new ArrayList<>();
-        sums.forEach((labels, sum) -> all.add(new LogStream(labels, sum[0], sum[1])));
-        return new Result<>(all, counted.partial() || others[0] > 0, counted.lag());
-    }
-
-    /**
-     * Gives the time and the size of each record to the counter of its stream, which can sum them by steps of time. It reads no
-     * record. The value is their number.
-     *
-     * @param counters can be asked several times for a stream
-     */
-    public Result<Long> count(
-            Lines lines, Duration time, Function<SortedMap<String, String>, Search.Counter> counters) {
-        try (Search search = search(lines.criteria(), time)) {
-            search.countByStream(counters);
-            return new Result<>(search.count(), search.isPartial(), search.lag());
-        }
-    }
-
-    /**
-     * Gives the records in the order of their times. The value is their number.
-     *
-     * @param reader returns whether it wants more
-     */
-    public Result<Long> read(Lines lines, boolean newestFirst, Duration time, Predicate<Found> reader) {
-        long[] count = {0};
-        try (Search search = search(lines.criteria(), time)) {
-            search.read(newestFirst, null, (record, hit) -> {
-                count[0]++;
-                return reader.test(record);
-            });
-            return new Result<>(count[0], search.isPartial(), search.lag());
         }
     }
 

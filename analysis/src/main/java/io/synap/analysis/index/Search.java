@@ -186,14 +186,19 @@ public final class Search implements AutoCloseable {
     public void read(boolean newestFirst, @Nullable Hit after, Reader reader) {
         guarded(() -> {
             TimeOrder order = new TimeOrder(parts, newestFirst, after);
-            for (TimeOrder.Block block = order.next(); block != null; block = order.next()) {
-                boolean isUnsure = block.part.match().unsure().get(block.document());
-                Found record = fetcher.get(block.hit.place());
-                reached = block.hit;
-                if (record != null
-                        && (!isUnsure || criteria.condition.test(record))
-                        && !reader.read(record, block.hit)) {
-                    return;
+            for (List<TimeOrder.Next> all = order.next(fetcher.ahead());
+                    !all.isEmpty();
+                    all = order.next(fetcher.ahead())) {
+                fetcher.expect(all.stream().map(each -> each.hit().place()).toList());
+                for (TimeOrder.Next each : all) {
+                    boolean isUnsure = each.part().match().unsure().get(each.document());
+                    Found record = fetcher.get(each.hit().place());
+                    reached = each.hit();
+                    if (record != null
+                            && (!isUnsure || criteria.condition.test(record))
+                            && !reader.read(record, each.hit())) {
+                        return;
+                    }
                 }
             }
         });
@@ -223,10 +228,9 @@ public final class Search implements AutoCloseable {
 
     private long outermost(boolean newest) {
         long[] time = {newest ? Long.MIN_VALUE : Long.MAX_VALUE};
-        guarded(() -> {
-            TimeOrder.Block first = new TimeOrder(parts, newest, null).next();
-            time[0] = first == null ? time[0] : first.hit.timeNanos();
-        });
+        guarded(() -> new TimeOrder(parts, newest, null)
+                .next(1)
+                .forEach(first -> time[0] = first.hit().timeNanos()));
         return time[0];
     }
 
@@ -312,11 +316,20 @@ public final class Search implements AutoCloseable {
     /** Reads the records of some documents, and gives those that pass. */
     private void readEach(Part part, FixedBitSet documents, Consumer<Found> passing) throws IOException {
         NumericDocValues places = part.segment.numbers(Documents.PLACE);
-        for (int at = Segment.next(documents, 0); at < documents.length(); at = Segment.next(documents, at + 1)) {
-            part.segment.checkTime();
-            Found record = fetcher.get(Segment.number(places, at));
-            if (record != null && criteria.condition.test(record)) {
-                passing.accept(record);
+        for (int at = Segment.next(documents, 0); at < documents.length(); ) {
+            List<Long> next = new ArrayList<>();
+            for (int count = fetcher.ahead();
+                    next.size() < count && at < documents.length();
+                    at = Segment.next(documents, at + 1)) {
+                next.add(Segment.number(places, at));
+            }
+            fetcher.expect(next);
+            for (long place : next) {
+                part.segment.checkTime();
+                Found record = fetcher.get(place);
+                if (record != null && criteria.condition.test(record)) {
+                    passing.accept(record);
+                }
             }
         }
     }

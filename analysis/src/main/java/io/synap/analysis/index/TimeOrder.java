@@ -19,8 +19,10 @@ import org.jspecify.annotations.Nullable;
 final class TimeOrder {
     private static final int BLOCK_DOCUMENTS = 4096;
 
+    record Next(Search.Part part, int document, Hit hit) {}
+
     /** A part of a segment, with its next document. */
-    static final class Block {
+    private static final class Block {
         final Search.Part part;
         private final int start;
         private final int end;
@@ -49,7 +51,6 @@ final class TimeOrder {
     private final Comparator<Hit> order;
     private final @Nullable Hit after;
     private final Queue<Block> blocks;
-    private @Nullable Block current;
 
     TimeOrder(List<Search.Part> parts, boolean newestFirst, @Nullable Hit after) throws IOException {
         this.order = newestFirst ? Hit.ASCENDING.reversed() : Hit.ASCENDING;
@@ -75,18 +76,23 @@ final class TimeOrder {
         return after == null || order.compare(hit, after) > 0;
     }
 
-    /** The block whose document is the next one; null at the end. */
-    @Nullable
-    Block next() throws IOException {
-        if (current != null) {
-            current.next++;
-            enqueue(current);
+    /**
+     * The next documents; none at the end. Only for the first one does it examine blocks, so a search that wants no more has not
+     * waited for the others.
+     */
+    List<Next> next(int countMax) throws IOException {
+        List<Next> all = new ArrayList<>();
+        while (all.size() < countMax && !blocks.isEmpty() && (all.isEmpty() || blocks.element().sorted != null)) {
+            Block block = blocks.remove();
+            if (block.sorted == null) {
+                sort(block);
+            } else {
+                all.add(new Next(block.part, block.document(), block.hit));
+                block.next++;
+            }
+            enqueue(block);
         }
-        for (current = blocks.poll(); current != null && current.sorted == null; current = blocks.poll()) {
-            sort(current);
-            enqueue(current);
-        }
-        return current;
+        return all;
     }
 
     private void sort(Block block) throws IOException {

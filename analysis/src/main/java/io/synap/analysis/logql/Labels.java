@@ -12,7 +12,7 @@ public final class Labels {
     static final String ERROR = "__error__";
     static final String ERROR_DETAILS = "__error_details__";
 
-    static final Comparator<SortedMap<String, String>> ORDER = (left, right) -> {
+    public static final Comparator<SortedMap<String, String>> ORDER = (left, right) -> {
         Iterator<Map.Entry<String, String>> others = right.entrySet().iterator();
         for (Map.Entry<String, String> one : left.entrySet()) {
             if (!others.hasNext()) {
@@ -61,7 +61,7 @@ public final class Labels {
     }
 
     /** An estimate of the heap that the labels take. */
-    static long bytes(Map<String, String> labels) {
+    public static long bytes(Map<String, String> labels) {
         long bytes = 64;
         for (Map.Entry<String, String> label : labels.entrySet()) {
             bytes += bytes(label.getKey(), label.getValue());

@@ -1,7 +1,6 @@
 package io.synap.analysis.loki;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.synap.analysis.index.LogIndex;
 import io.synap.analysis.logql.Lines;
 import io.synap.analysis.logql.Selector;
 import java.io.IOException;
@@ -22,7 +21,7 @@ record Call(String project, Parameters parameters, IndexedLines lines, JsonGener
         return new Lines.Scan(selector(), parameters.start(), parameters.end(), List.of());
     }
 
-    List<LogIndex.LogStream> streams() {
+    List<IndexedLines.LogStream> streams() {
         return lines.streams(selector(), parameters.start(), parameters.end());
     }
 

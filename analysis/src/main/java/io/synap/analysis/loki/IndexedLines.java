@@ -7,6 +7,7 @@ import io.synap.analysis.index.Criteria;
 import io.synap.analysis.index.Lag;
 import io.synap.analysis.index.LogIndex;
 import io.synap.analysis.index.Search;
+import io.synap.analysis.logql.Labels;
 import io.synap.analysis.logql.Line;
 import io.synap.analysis.logql.Lines;
 import io.synap.analysis.parse.Level;
@@ -16,11 +17,13 @@ import io.synap.analysis.store.LogStore;
 import io.synap.analysis.store.StreamLabels;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -38,18 +41,35 @@ public final class IndexedLines implements Lines {
     private static final List<String> LEVEL_ATTRIBUTES =
             List.of("level", StreamLabels.SENT_LEVEL, StreamLabels.LEVEL, "detected.level");
 
+    private static final int STREAMS_MAX = 10_000;
+    private static final long STREAMS_BYTES_MAX = 32 << 20;
+
+    /** The lines with the same labels. */
+    static final class LogStream {
+        final SortedMap<String, String> labels;
+        long lines;
+        long bytes;
+
+        private LogStream(SortedMap<String, String> labels) {
+            this.labels = labels;
+        }
+    }
+
     private final LogStore store;
     private final LogIndex index;
     private final String project;
     private final long startNanos = System.nanoTime();
     private final Duration time;
     private final LongConsumer heap;
+    /** Null before the first search. */
     private @Nullable Lag lag;
+
+    private long waitedNanos;
     private boolean isPartial;
     private long processedLines;
     private long processedBytes;
 
-    /** @param time for all its calls together, from here on */
+    /** @param time for all its calls together, from here on; the wait for the index does not count */
     public IndexedLines(LogStore store, LogIndex index, String project, Duration time) {
         this(store, index, project, time, _ -> {});
     }
@@ -84,23 +104,42 @@ public final class IndexedLines implements Lines {
 
     /** Returns false if records are missing. */
     boolean records(Scan scan, boolean newestFirst, Predicate<Found> reader) {
-        return noted(index.read(selected(scan), newestFirst, left(), record -> {
-            processedLines++;
-            processedBytes += record.entry().body().getBytes(UTF_8).length;
-            return reader.test(record);
-        }));
+        return search(
+                selected(scan),
+                search -> search.read(newestFirst, null, (record, _) -> {
+                    processedLines++;
+                    processedBytes += record.entry().body().getBytes(UTF_8).length;
+                    return reader.test(record);
+                }));
     }
 
-    /** The streams that have lines in a range, in no order. */
-    List<LogIndex.LogStream> streams(Predicate<Map<String, String>> selector, long fromNanos, long toNanos) {
-        LogIndex.Result<List<LogIndex.LogStream>> all = index.streams(project, fromNanos, toNanos, left());
-        noted(all);
-        return all.value().stream().filter(each -> selector.test(each.labels())).toList();
+    /** The streams that have lines in a range, in no order. It reads no line. */
+    List<LogStream> streams(Predicate<Map<String, String>> selector, long fromNanos, long toNanos) {
+        Map<SortedMap<String, String>, LogStream> all = new HashMap<>();
+        long[] heldBytes = {0};
+        search(
+                Criteria.ofStreams(project, fromNanos, toNanos, selector::test, List.of()),
+                search -> search.countByStream(labels -> {
+                    if (!all.containsKey(labels) && (all.size() == STREAMS_MAX || heldBytes[0] >= STREAMS_BYTES_MAX)) {
+                        isPartial = true;
+                        return (_, _) -> {};
+                    }
+                    LogStream stream = all.computeIfAbsent(labels, _ -> {
+                        reserve(Labels.bytes(labels));
+                        heldBytes[0] += Labels.bytes(labels);
+                        return new LogStream(labels);
+                    });
+                    return (_, bytes) -> {
+                        stream.lines++;
+                        stream.bytes += bytes;
+                    };
+                }));
+        return List.copyOf(all.values());
     }
 
-    /** Gives the time and the size of each line to the counter of its stream. Returns false if some are missing. */
-    boolean sizes(Scan scan, Function<SortedMap<String, String>, Search.Counter> counters) {
-        return noted(index.count(selected(scan), left(), counters));
+    /** Gives the time and the size of each line to the counter of its stream, which can be asked for several times. */
+    void sizes(Scan scan, Function<SortedMap<String, String>, Search.Counter> counters) {
+        search(selected(scan), search -> search.countByStream(counters));
     }
 
     @Override
@@ -108,11 +147,10 @@ public final class IndexedLines implements Lines {
         // Any label that a stream lacks can be in the metadata of its lines.
         Set<String> lacking = new HashSet<>();
         if (!labels.isEmpty()) {
-            for (LogIndex.LogStream stream : streams(scan.streams(), scan.fromNanos(), scan.toNanos())) {
-                labels.stream()
-                        .filter(name -> !stream.labels().containsKey(name))
-                        .forEach(lacking::add);
-            }
+            sizes(scan, stream -> {
+                labels.stream().filter(name -> !stream.containsKey(name)).forEach(lacking::add);
+                return (_, _) -> {};
+            });
         }
         if (!LEVEL_LABELS.containsAll(lacking) || (!lacking.isEmpty() && hasOwnLevels(scan))) {
             return Counted.DECLINED;
@@ -129,22 +167,20 @@ public final class IndexedLines implements Lines {
 
     private boolean hasOwnLevels(Scan scan) {
         return LEVEL_ATTRIBUTES.stream().anyMatch(name -> {
-            LogIndex.Result<Long> found =
-                    index.count(project, filters(scan).put("attributes." + name + "__isnotnull", true), left());
-            return !noted(found) || found.value() > 0;
+            long[] found = {0};
+            ObjectNode filters = filters(scan).put("attributes." + name + "__isnotnull", true);
+            return !search(Criteria.of(store, project, filters), search -> found[0] = search.count()) || found[0] > 0;
         });
     }
 
     private void countByLevel(Scan scan, Sums sums) {
         for (Level level : Level.values()) {
             Map<String, String> metadata = Map.of(StreamLabels.LEVEL, level.text());
-            try (Search search =
-                    index.search(Criteria.of(store, project, filters(scan).put("level", level.text())), left())) {
-                search.countByStream(stream -> scan.streams().test(stream)
-                        ? sums.of(stream, stream.containsKey(StreamLabels.LEVEL) ? Map.of() : metadata)
-                        : (_, _) -> {});
-                noted(new LogIndex.Result<>(0, search.isPartial(), search.lag()));
-            }
+            search(
+                    Criteria.of(store, project, filters(scan).put("level", level.text())),
+                    search -> search.countByStream(stream -> scan.streams().test(stream)
+                            ? sums.of(stream, stream.containsKey(StreamLabels.LEVEL) ? Map.of() : metadata)
+                            : (_, _) -> {}));
         }
     }
 
@@ -201,19 +237,27 @@ public final class IndexedLines implements Lines {
         }
     }
 
-    private LogIndex.Lines selected(Scan scan) {
-        return new LogIndex.Lines(project, scan.fromNanos(), scan.toNanos(), scan.streams()::test, scan.substrings());
+    private Criteria selected(Scan scan) {
+        return Criteria.ofStreams(project, scan.fromNanos(), scan.toNanos(), scan.streams()::test, scan.substrings());
     }
 
     private Duration left() {
-        return time.minusNanos(System.nanoTime() - startNanos);
+        return time.minusNanos(System.nanoTime() - startNanos - waitedNanos);
     }
 
-    /** Returns whether the result is whole. */
-    private boolean noted(LogIndex.Result<?> result) {
-        lag = result.lag();
-        isPartial |= result.partial();
-        return !result.partial();
+    /** Returns whether the result is whole. Only the first search waits for the index, which is always behind while lines arrive. */
+    private boolean search(Criteria criteria, Consumer<Search> use) {
+        long beforeNanos = System.nanoTime();
+        try (Search search = lag == null ? index.search(criteria, left()) : index.searchAtOnce(criteria, left())) {
+            waitedNanos += lag == null ? System.nanoTime() - beforeNanos : 0;
+            use.accept(search);
+            // The lines that arrive during the query are not missing in it.
+            if (lag == null || search.isPartial()) {
+                lag = search.lag();
+            }
+            isPartial |= search.isPartial();
+            return !search.isPartial();
+        }
     }
 
     /** Tells that a limit of the caller has left something out. */

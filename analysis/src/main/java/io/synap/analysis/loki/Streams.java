@@ -1,12 +1,10 @@
 package io.synap.analysis.loki;
 
-import io.synap.analysis.index.LogIndex.LogStream;
 import io.synap.analysis.logql.Labels;
 import io.synap.analysis.logql.Selector;
+import io.synap.analysis.loki.IndexedLines.LogStream;
 import java.io.IOException;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -37,9 +35,8 @@ final class Streams {
     private static SortedMap<String, SortedSet<String>> valuesByName(Call call) {
         SortedMap<String, SortedSet<String>> all = new TreeMap<>();
         for (LogStream stream : call.streams()) {
-            stream.labels()
-                    .forEach((name, value) ->
-                            all.computeIfAbsent(name, _ -> new TreeSet<>()).add(value));
+            stream.labels.forEach((name, value) ->
+                    all.computeIfAbsent(name, _ -> new TreeSet<>()).add(value));
         }
         return all;
     }
@@ -55,9 +52,8 @@ final class Streams {
                         parameters.end());
         call.data()
                 .writeObject(streams.stream()
-                        .map(stream -> Map.entry(Labels.text(stream.labels()), stream.labels()))
-                        .sorted(Comparator.comparing(Map.Entry::getKey))
-                        .map(Map.Entry::getValue)
+                        .map(stream -> stream.labels)
+                        .sorted(Labels.ORDER)
                         .toList());
     }
 
@@ -67,9 +63,11 @@ final class Streams {
         call.out().writeNumberField("chunks", streams.size());
         call.out()
                 .writeNumberField(
-                        "entries", streams.stream().mapToLong(LogStream::lines).sum());
+                        "entries",
+                        streams.stream().mapToLong(stream -> stream.lines).sum());
         call.out()
                 .writeNumberField(
-                        "bytes", streams.stream().mapToLong(LogStream::bytes).sum());
+                        "bytes",
+                        streams.stream().mapToLong(stream -> stream.bytes).sum());
     }
 }

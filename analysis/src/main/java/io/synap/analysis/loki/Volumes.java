@@ -2,9 +2,9 @@ package io.synap.analysis.loki;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.synap.analysis.command.Request;
-import io.synap.analysis.index.LogIndex.LogStream;
 import io.synap.analysis.logql.Labels;
 import io.synap.analysis.logql.Lines;
+import io.synap.analysis.loki.IndexedLines.LogStream;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -57,7 +57,7 @@ final class Volumes {
         int limit = call.parameters().limit();
         Map<Map<String, String>, Long> sums = new HashMap<>();
         for (LogStream stream : call.streams()) {
-            groups(stream.labels()).forEach(group -> sums.merge(group, stream.bytes(), Long::sum));
+            groups(stream.labels).forEach(group -> sums.merge(group, stream.bytes, Long::sum));
         }
         return sums.entrySet().stream()
                 .sorted(Map.Entry.<Map<String, String>, Long>comparingByValue(Comparator.reverseOrder())

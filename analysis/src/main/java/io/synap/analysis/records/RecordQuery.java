@@ -16,12 +16,13 @@ import io.synap.analysis.upload.StoredFile;
 import io.synap.client.room.RoomEvent;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -228,12 +229,15 @@ public final class RecordQuery {
         return all;
     }
 
-    /** One of them, which takes less time than all. */
-    public static Optional<Found> recordOf(String project, RoomEvent<byte[]> event, int index) {
+    /** Some of them, which takes less time than all. Each comes with the size of its JSON. */
+    public static void recordsOf(String project, RoomEvent<byte[]> event, BitSet indexes, ObjIntConsumer<Found> taker) {
+        String source = Batch.sourceOf(event);
         long received = ProjectRooms.receivedMillis(event);
-        return LogRecord.decode(event.value(), index)
-                .map(one -> new Found(
-                        project, event.streamId(), index, received, Batch.sourceOf(event), one.patternId(), one));
+        LogRecord.decode(
+                event.value(),
+                indexes,
+                (index, each, bytes) -> taker.accept(
+                        new Found(project, event.streamId(), index, received, source, each.patternId(), each), bytes));
     }
 
     /** A text that is not known is null. */

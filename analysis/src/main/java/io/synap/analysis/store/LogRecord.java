@@ -7,6 +7,7 @@ import io.synap.analysis.parse.Level;
 import io.synap.client.room.RoomEvent;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -14,7 +15,6 @@ import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -86,30 +86,43 @@ public record LogRecord(Entry entry, String patternId, String template, StreamLa
         });
     }
 
-    /** One record of an event; empty if it has fewer. Of the others it parses only those that it has its labels from. */
-    public static Optional<LogRecord> decode(byte[] data, int index) {
+    /** Takes the records that {@link #decode(byte[], BitSet, Taker)} finds. */
+    public interface Taker {
+        /** @param bytes of its JSON */
+        void take(int index, LogRecord record, int bytes);
+    }
+
+    /** Some records of an event, in their order. Of the others it parses only those that they have their labels from. */
+    public static void decode(byte[] data, BitSet indexes, Taker taker) {
         byte[] lines = JsonLines.decompress(data);
         // One character for each byte. A quotation mark in a value is escaped, so no value looks like a member.
         String text = new String(lines, StandardCharsets.ISO_8859_1);
-        int start = 0;
-        for (int i = 0; i < index && start >= 0; i++) {
-            start = text.indexOf('\n', start + 1);
-        }
-        if (start < 0 || start + 1 >= lines.length) {
-            return Optional.empty();
-        }
-        TreeSet<Integer> starts = new TreeSet<>(List.of(start));
-        for (String member : List.of(",\"labels\":{", ",\"metadata\":{")) {
-            if (text.indexOf(member, 0, start) >= 0) {
-                starts.add(Math.max(0, text.lastIndexOf('\n', text.lastIndexOf(member, start))));
+        StreamLabels sent = StreamLabels.NONE;
+        int unread = 0;
+        for (int index = 0, start = 0, end; index < indexes.length() && start < lines.length; index++, start = end) {
+            int feed = text.indexOf('\n', start);
+            end = feed < 0 ? lines.length : feed + 1;
+            if (!indexes.get(index)) {
+                continue;
             }
+            TreeSet<Integer> earlier = new TreeSet<>();
+            for (String member : List.of(",\"labels\":{", ",\"metadata\":{")) {
+                if (text.indexOf(member, unread, start) >= 0) {
+                    earlier.add(text.lastIndexOf('\n', text.lastIndexOf(member, start)) + 1);
+                }
+            }
+            for (int each : earlier) {
+                sent = read(lines, each, sent).sent;
+            }
+            LogRecord record = read(lines, start, sent);
+            taker.take(index, record, end - start);
+            sent = record.sent;
+            unread = end;
         }
-        LogRecord record = null;
-        for (int each : starts) {
-            StreamLabels before = record == null ? StreamLabels.NONE : record.sent;
-            record = JsonLines.readOne(lines, each, json -> read(json, before));
-        }
-        return Optional.ofNullable(record);
+    }
+
+    private static LogRecord read(byte[] lines, int start, StreamLabels before) {
+        return JsonLines.readOne(lines, start, json -> read(json, before));
     }
 
     private void write(LineWriter json, StreamLabels before) {

@@ -16,6 +16,7 @@ import java.util.List;
 final class Past {
     private static final Duration TIME_MAX = Duration.ofSeconds(5);
     private static final int STEP_EVENTS = 8;
+    private static final int BYTES_MAX = Tails.HELD_BYTES_MAX / 2;
 
     private final ProjectRooms rooms;
     private final RecordQuery query;
@@ -26,6 +27,9 @@ final class Past {
     private final List<Tail.Update> updates = new ArrayList<>();
 
     private long offset;
+    /** The records of the event at the offset from this index on are done. */
+    private int done = Integer.MAX_VALUE;
+
     private long bytes;
 
     Past(ProjectRooms rooms, RecordQuery query, Tail.Form form, TailCursor start) {
@@ -48,35 +52,45 @@ final class Past {
         ReadOptions backwards = new ReadOptions(From.offset(offset), STEP_EVENTS, Duration.ZERO, true);
         List<RoomEvent<byte[]>> events =
                 rooms.rooms().read(rooms.records(), backwards).events();
+        long turnEndNanos = System.nanoTime() + Tail.TURN.toNanos();
         for (RoomEvent<byte[]> event : events) {
             if (ProjectRooms.receivedMillis(event) < Math.floorDiv(form.pastFromNanos(), 1_000_000)) {
                 return false;
             }
-            if ((isFull && bytes > Tails.SLICE_BYTES_MIN) || System.nanoTime() - deadline > 0) {
-                updates.add(new Tail.Update(start, null));
-                return false;
-            }
-            if (!add(event)) {
-                return false;
+            for (RecordQuery.Found each : query.matching(event).reversed()) {
+                if (each.index() >= done) {
+                    continue;
+                }
+                add(each);
+                if (updates.size() == form.pastRecordsMax() || isOver(isFull)) {
+                    return false;
+                }
+                done = each.index();
+                if (System.nanoTime() - turnEndNanos > 0) {
+                    return true;
+                }
             }
             offset = event.offset() - 1;
+            done = Integer.MAX_VALUE;
         }
-        return !events.isEmpty();
+        return !events.isEmpty() && !isOver(isFull);
     }
 
-    /** Returns whether it wants more. */
-    private boolean add(RoomEvent<byte[]> event) {
-        for (RecordQuery.Found each : query.matching(event).reversed()) {
-            byte[] json = each.timeNanos() < form.pastFromNanos() ? null : form.json(each);
-            if (json != null) {
-                updates.add(new Tail.Update(start, json));
-                bytes += json.length;
-            }
-            if (updates.size() == form.pastRecordsMax()) {
-                return false;
-            }
+    private void add(RecordQuery.Found record) {
+        byte[] json = record.timeNanos() < form.pastFromNanos() ? null : form.json(record);
+        if (json != null) {
+            updates.add(new Tail.Update(start, json));
+            bytes += json.length;
         }
-        return true;
+    }
+
+    /** Adds the gap if it is. */
+    private boolean isOver(boolean isFull) {
+        boolean isOver = bytes > (isFull ? Tails.SLICE_BYTES_MIN : BYTES_MAX) || System.nanoTime() - deadline > 0;
+        if (isOver) {
+            updates.add(new Tail.Update(start, null));
+        }
+        return isOver;
     }
 
     long bytes() {

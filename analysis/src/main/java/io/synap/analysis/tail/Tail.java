@@ -34,6 +34,9 @@ public final class Tail {
     /** A soft delete does not change the room. */
     static final Duration CHECK_PAUSE = Duration.ofSeconds(1);
 
+    /** After this time the other tails have their turn. A query can take long for each record. */
+    static final Duration TURN = Duration.ofMillis(50);
+
     /**
      * A record, or a gap.
      *
@@ -167,15 +170,19 @@ public final class Tail {
             updates.addAll(past.updates());
             past = null;
         }
+        long turnEndNanos = System.nanoTime() + TURN.toNanos();
         for (RoomItem<byte[]> item : inbox.items()) {
             if (item instanceof RoomItem.Gap<byte[]> gap) {
                 skipTo(new TailCursor(position.epoch(), gap.to() + 1, 0), updates);
             } else if (item instanceof RoomItem.NotRecovered<byte[]> lost) {
                 skipTo(new TailCursor(lost.epoch(), lost.offset(), 0), updates);
-            } else if (item instanceof RoomItem.Event<byte[]> next && !add(next.event(), updates)) {
+            } else if (item instanceof RoomItem.Event<byte[]> next && !add(next.event(), updates, turnEndNanos)) {
                 break;
             }
             inbox.removeFirst();
+            if (System.nanoTime() - turnEndNanos > 0) {
+                break;
+            }
         }
         if (!updates.isEmpty()) {
             asked = false;
@@ -191,13 +198,18 @@ public final class Tail {
         updates.add(new Update(next, null));
     }
 
-    /** Adds the records of an event from the position on; false if there was no room for all of them. */
-    private boolean add(RoomEvent<byte[]> event, List<Update> updates) {
+    /** Adds the records of an event from the position on; false if there was no room or no time for all of them. */
+    private boolean add(RoomEvent<byte[]> event, List<Update> updates, long turnEndNanos) {
         int first = event.offset() == position.offset() ? position.index() : 0;
         List<RecordQuery.Found> found = Objects.requireNonNull(query).matching(event).stream()
                 .filter(each -> each.index() >= first)
                 .toList();
         for (int i = 0; i < found.size(); i++) {
+            if (i > 0 && System.nanoTime() - turnEndNanos > 0) {
+                position = new TailCursor(
+                        position.epoch(), event.offset(), found.get(i).index());
+                return false;
+            }
             byte[] json = form.json(found.get(i));
             if (json == null) {
                 continue;

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.analysis.parse.Entry;
 import io.synap.analysis.parse.Level;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class LogRecordTest {
@@ -34,5 +36,25 @@ class LogRecordTest {
         }
 
         assertThat(LogRecord.decode(LogRecord.encode(records))).isEqualTo(records);
+    }
+
+    @Test
+    void anyChoiceOfRecordsHasTheLabelsOfThoseBefore() {
+        List<LogRecord> records = new ArrayList<>();
+        for (int i = 0; i < 8; i++) {
+            Entry entry = new Entry("é\n" + i, "", i, Level.WARN, "", "", "", "", Map.of(), "json", 1, false);
+            StreamLabels sent = new StreamLabels(new TreeMap<>(Map.of("app", "a" + i / 3)), Map.of("n", "" + i / 2));
+            records.add(new LogRecord(entry, "p1", "", sent));
+        }
+        byte[] data = LogRecord.encode(records);
+
+        // The ninth index is beyond the event.
+        for (long choice = 0; choice < 1 << 9; choice++) {
+            BitSet indexes = BitSet.valueOf(new long[] {choice});
+            List<LogRecord> found = new ArrayList<>();
+            LogRecord.decode(data, indexes, (_, record, _) -> found.add(record));
+            assertThat(found)
+                    .isEqualTo(indexes.get(0, 8).stream().mapToObj(records::get).toList());
+        }
     }
 }

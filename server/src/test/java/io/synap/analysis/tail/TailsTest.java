@@ -2,6 +2,7 @@ package io.synap.analysis.tail;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.analysis.records.RecordQuery;
 import io.synap.analysis.store.Json;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.protocol.error.SynapException;
@@ -11,9 +12,13 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class TailsTest implements Tail.Listener {
@@ -34,6 +39,45 @@ class TailsTest implements Tail.Listener {
     private List<String> next(Tail tail) throws InterruptedException {
         tail.next();
         return received.take().stream().map(each -> each.cursor().text()).toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSlowQueryLetsOtherWorkRunAndLosesNothing(boolean isPast) throws InterruptedException {
+        ProjectRooms rooms = server.store().rooms(project);
+        var before = rooms.rooms().info(rooms.records());
+        server.post("/api/v1/projects/" + project + "/logs", "INFO a\nINFO b\nINFO c\n")
+                .ok();
+        Eventually.until(
+                () -> server.get("/api/v1/projects/" + project + "/logs").text().contains("INFO c"));
+        long start = (isPast ? rooms.rooms().info(rooms.records()) : before).nextOffset();
+        List<String> steps = new CopyOnWriteArrayList<>();
+
+        try (Tails tails = new Tails(server::store)) {
+            Tail.Form slow = new Tail.Form() {
+                @Override
+                public byte @Nullable [] json(RecordQuery.Found record) {
+                    steps.add(record.entry().message());
+                    tails.execute(() -> steps.add("other"));
+                    long startNanos = System.nanoTime();
+                    Eventually.until(() -> System.nanoTime() - startNanos > Tail.TURN.toNanos());
+                    return steps.size() < 5 ? null : new byte[1];
+                }
+
+                @Override
+                public int pastRecordsMax() {
+                    return isPast ? 1 : 0;
+                }
+            };
+            next(tails.open(
+                    project,
+                    Json.MAPPER.createObjectNode(),
+                    new TailCursor(before.epoch(), start, 0),
+                    () -> slow,
+                    this));
+        }
+
+        assertThat(steps).startsWith(isPast ? "c" : "a", "other", "b", "other", isPast ? "a" : "c");
     }
 
     @Test

@@ -2,7 +2,8 @@ package io.synap.server.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.analysis.index.LogIndex;
+import io.synap.analysis.index.Criteria;
+import io.synap.analysis.index.Search;
 import io.synap.analysis.store.Json;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,7 +21,7 @@ class LogIndexTest {
     private final String project = server.newProject();
 
     @Test
-    void streamsAreCountedAndReadInTheOrderOfTime() {
+    void streamsAreReadInTheOrderOfTime() {
         String push = """
             {"streams": [
               {"stream": {"app": "a"}, "values": [["%d", "third timeout"], ["%d", "first timeouts"]]},
@@ -31,9 +32,6 @@ class LogIndexTest {
                 .isEqualTo(204);
         new Searches(server, project).await(4);
 
-        assertThat(server.index().streams(project, START, START + 4, TIME).value())
-                .map(each -> each.labels().get("app") + " " + each.lines() + " " + each.bytes())
-                .containsExactlyInAnyOrder("a 2 27", "b 1 6");
         assertThat(read(labels -> true, List.of(), false))
                 .containsExactly("a first timeouts", "b second", "a third timeout", "b fourth timeout");
         assertThat(read(labels -> "a".equals(labels.get("app")), List.of("d time"), true))
@@ -47,13 +45,14 @@ class LogIndexTest {
     private List<String> read(
             Predicate<SortedMap<String, String>> streams, List<String> substrings, boolean newestFirst) {
         List<String> all = new ArrayList<>();
-        var _ = server.index()
-                .read(
-                        new LogIndex.Lines(project, START, START + 5, streams, substrings),
-                        newestFirst,
-                        TIME,
-                        record -> all.add(record.labels().get("app") + " "
-                                + record.entry().body()));
+        try (Search search =
+                server.index().search(Criteria.ofStreams(project, START, START + 5, streams, substrings), TIME)) {
+            search.read(
+                    newestFirst,
+                    null,
+                    (record, _) -> all.add(
+                            record.labels().get("app") + " " + record.entry().body()));
+        }
         return all;
     }
 }

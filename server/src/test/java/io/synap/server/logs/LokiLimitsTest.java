@@ -4,6 +4,9 @@ import static io.synap.server.logs.LokiProject.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.analysis.store.Json;
+import io.synap.server.Eventually;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
@@ -37,6 +40,61 @@ class LokiLimitsTest {
 
         assertThat(SHOP.server.get(SHOP.path("query_range", "query", query)).text())
                 .startsWith("the answer has more than 16 MB");
+    }
+
+    @Test
+    void batchesWhoseTimesOverlapAreMergedInOneOrder() {
+        LokiProject project = new LokiProject();
+        int streams = 20;
+        for (int stream = 0; stream < streams; stream++) {
+            int own = stream;
+            project.push(
+                    Map.of("app", "a" + own),
+                    IntStream.range(0, 60)
+                            .map(i -> i * streams + own)
+                            .mapToObj(i -> project.entry(
+                                    i, i + " " + "paid ".repeat(i % 7 == 0 ? 4000 : 1), Map.of("n", "" + i / 100)))
+                            .toList());
+        }
+        project.await(1200);
+
+        JsonNode found = project.get(
+                "query_range",
+                "query",
+                "{app=~`a.+`} | pattern `<i> ` | line_format `{{.i}} {{.app}} {{.n}}` | keep none",
+                "limit",
+                "1100",
+                "direction",
+                "forward");
+
+        assertThat(LokiProject.lines(found.at("/data/result")))
+                .isEqualTo(IntStream.range(0, 1100)
+                        .mapToObj(i -> i + " a" + i % streams + " " + i / 100)
+                        .toList());
+    }
+
+    @Test
+    void theLimitOfStreamsCountsOnlyThoseOfTheSelector() {
+        LokiProject project = new LokiProject();
+        List<Object> streams = IntStream.rangeClosed(0, 10_000)
+                .<Object>mapToObj(
+                        i -> Map.of("stream", Map.of("app", "a" + i), "values", List.of(project.entry(i, "up"))))
+                .toList();
+        project.server.send(
+                "POST",
+                project.base + "/loki/api/v1/push",
+                Json.write(Map.of("streams", streams)),
+                "Content-Type",
+                "application/json");
+        Eventually.until(() -> project.get("query", "query", "count(sum by (app) (count_over_time({app=~`a.+`}[1h])))")
+                        .at("/data/result/0/value/1")
+                        .asInt()
+                == streams.size());
+
+        JsonNode one = project.get("label/app/values", "query", "{app=`a9999`}");
+
+        assertThat(one).isEqualTo(LokiProject.json("{'status':'success','data':['a9999']}"));
+        assertThat(project.get("label/app/values").path("warnings").toString()).contains("partial");
     }
 
     @Test
