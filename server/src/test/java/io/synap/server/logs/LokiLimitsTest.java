@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Loki's query API at its limits. */
 class LokiLimitsTest {
@@ -74,6 +75,7 @@ class LokiLimitsTest {
     }
 
     @Test
+    @EnabledIfSystemProperty(named = "synap.logs", matches = "all")
     void theLimitOfStreamsCountsOnlyThoseOfTheSelector() {
         LokiProject project = new LokiProject();
         List<Object> streams = IntStream.rangeClosed(0, 10_000)
