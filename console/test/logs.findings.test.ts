@@ -59,10 +59,11 @@ test('an anomaly is explained, and leads to its lines', async ({ page }) => {
   const full = page.getByRole('listitem').filter({ hasText: 'No space left on device' });
   await shows(full, /New pattern error 2024-03-01 10:40:00.*score/);
   await checkView(page);
-  const lines = await full.getByRole('link', { name: 'Show its lines' }).first().getAttribute('href');
-  const { pattern, from, to } = Object.fromEntries(new URLSearchParams(lines ?? ''));
-  const query = { pattern_id: pattern, from, to };
-  expect(await api.http('GET', `${PROJECTS}/outage/logs`, { query })).toMatchObject({ metadata: { total: 60 } });
+  const indexed = () => api.http('GET', `${PROJECTS}/outage/search`, { query: { q: 'invoice' } });
+  await expect.poll(indexed).toMatchObject({ metadata: { total: 60 } });
+  await full.getByRole('link', { name: 'Show its lines' }).first().click();
+  await shows(page.getByRole('table', { name: 'Records' }), /^(?!.*paid).*cannot write invoice 59/);
+  await page.goBack();
 
   await page.getByLabel('Kind').selectOption('Silence');
   await shows(page.getByRole('main'), 'Nothing is unusual in this range');

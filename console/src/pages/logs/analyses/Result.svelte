@@ -3,7 +3,9 @@
   import type { Columns } from '$lib/history.svelte';
   import { route } from '$lib/route.svelte';
   import { Chart, Facts, figure, Table, type Column } from '$ui';
+  import { MediaQuery } from 'svelte/reactivity';
   import { summary as counted } from '../api';
+  import Severity from '../classes/Severity.svelte';
   import { linesLink } from '../findings/address';
   import Findings from '../findings/Findings.svelte';
   import Pairs from '../findings/Pairs.svelte';
@@ -34,22 +36,30 @@
     timeline.map((step) => step.errors),
   ]);
 
+  const narrow = new MediaQuery('width < 48rem');
   const pattern: Column<OfPattern> = $derived.by(() => {
     const lines = { source: analysis.file, from: summary.first_ms ?? 0, to: (summary.last_ms ?? 0) + 1 };
     const href = project ? (row: OfPattern) => linesLink(project, { ...lines, pattern: row.pattern_id }) : undefined;
-    return { title: 'Pattern', text: ({ template }) => template, href, mono: true };
+    return {
+      title: 'Pattern',
+      text: ({ template }) => template,
+      href,
+      mono: true,
+      width: narrow.current ? 18 : undefined,
+    };
   });
   const isError = ({ category }: TopPattern) => category !== 'none';
   const columns: Column<TopPattern>[] = $derived([
     pattern,
     figure('Entries', 6.5, (row) => row.count),
     { title: 'Class', text: (row) => (isError(row) ? row.category : 'no error'), width: 8 },
-    { title: 'Severity', text: (row) => (isError(row) ? row.severity : ''), width: 6 },
+    { title: 'Severity', cell: severity, width: 6.5 },
     figure('Confidence', 7.5, (row) => (isError(row) ? row.confidence : undefined), percent),
     { title: 'Evidence', text: ({ evidence }) => evidence.map(({ matched }) => matched).join(', '), width: 13 },
   ]);
 </script>
 
+{#snippet severity(row: TopPattern)}<Severity severity={row.severity} />{/snippet}
 {#snippet rest(shown: number, total: number, none: string)}
   {#if total === 0}<p class="card">{none}</p>
   {:else if total > shown}<p class="muted">An analysis keeps only the first {shown}.</p>{/if}
@@ -60,7 +70,14 @@
   <p class="card">The input had no records. Start an analysis with another range or level.</p>
 {:else}
   <div class="columns">
-    <Chart title="Entries per {duration(timeline[0]?.width_ms)}" lines={['all', 'errors']} columns={steps} bars />
+    <Chart
+      title="Entries per {duration(timeline[0]?.width_ms)}"
+      lines={['all', 'errors']}
+      columns={steps}
+      totals={[summary.records, summary.errors]}
+      colors={['line-0', 'bad']}
+      bars
+    />
     <div class="card stack">
       <Facts
         facts={[

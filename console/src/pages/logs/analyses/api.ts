@@ -98,7 +98,7 @@ export function input({ file, room, filters }: Analysis): string {
 }
 
 export function title(analysis: Analysis): string {
-  return analysis.name || `Analysis of ${input(analysis)}`;
+  return analysis.name || input(analysis);
 }
 
 /** The name of an analysis of a file: as much of the file's name as the server takes. */

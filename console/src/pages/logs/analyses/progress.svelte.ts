@@ -16,7 +16,7 @@ export class Progress {
   /**
    * Create it while a component starts.
    *
-   * @param onchange is called after an analysis has begun or ended
+   * @param onchange is called after an analysis has started or ended
    */
   constructor(filter: () => { project: string; analysis_id?: string }, onchange: () => unknown) {
     $effect(() => {

@@ -12,7 +12,7 @@
 
 <script lang="ts">
   import { count, duration, plural, second } from '$lib/format';
-  import { link } from '$lib/route.svelte';
+  import { patternLink } from '../api';
   import Level from '../Level.svelte';
   import { linesLink, type Lines } from './address';
   import type { Finding } from './types';
@@ -29,7 +29,7 @@
   const MINUTE_MS = 60_000;
 
   function linesOf({ kind, from_ms, to_ms, observed, expected, pattern_id, source, session }: Finding): Lines {
-    if (kind === 'session' && session) return { q: JSON.stringify(session), source: only };
+    if (kind === 'session' && session) return { trace_id: session, source: only };
     // What is missing shows only beside the lines before and after it.
     const lacks = kind === 'silence' || (kind === 'frequency' && observed < expected);
     const margin = lacks ? to_ms - from_ms : 0;
@@ -44,7 +44,8 @@
     <div class="card stack" role="listitem">
       <div class="row">
         <strong>{KINDS[kind]}</strong>
-        <Level {level} />
+        <!-- The level of a source is that of its worst line at any time. -->
+        {#if pattern_id}<Level {level} />{/if}
         <span>{second(from_ms)}{to_ms - from_ms >= 1000 ? ` for ${duration(to_ms - from_ms)}` : ''}</span>
         <span class="muted">score {count(score)}</span>
       </div>
@@ -61,9 +62,7 @@
           <a href={linesLink(project, { from: from_ms - MINUTE_MS, to: to_ms + MINUTE_MS, source: only })}>
             All lines of that time
           </a>
-          {#if pattern_id}<a href={link('logs', { name: project, tab: 'patterns', pattern: pattern_id })}>
-              Pattern
-            </a>{/if}
+          {#if pattern_id}<a href={patternLink(project, pattern_id)}>Pattern</a>{/if}
         </div>
       {/if}
     </div>

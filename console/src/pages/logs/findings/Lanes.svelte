@@ -9,6 +9,7 @@
 <script lang="ts">
   import { duration, plural, second } from '$lib/format';
   import { route } from '$lib/route.svelte';
+  import { rangeParameters } from '../range';
   import { linesLink } from './address';
   import type { Lane, Timeline } from './types';
 
@@ -47,6 +48,8 @@
   </div>
   {#each sources as lane (`${lane.project} ${lane.source}`)}
     {@const name = laneName(lane, project)}
+    {@const shift = timeline.skew_applied ? (lane.skew.offset_ms ?? 0) : 0}
+    {@const [first_ms, last_ms] = [lane.first_ms + shift, lane.last_ms + shift]}
     {@const max = Math.max(...lane.counts)}
     {@const errors = lane.errors.reduce((sum, each) => sum + each, 0)}
     <div>
@@ -57,6 +60,11 @@
         </label>
         <a href={linesLink(lane.project, { source: lane.source })}>{plural(lane.records, 'entry', 'entries')}</a>
         {#if errors > 0}<span class="bad">{plural(errors, 'error')}</span>{/if}
+        {#if last_ms - first_ms < (buckets * bucket_ms) / 4 && buckets > 1}<a
+            href={route.with(rangeParameters({ from: first_ms, to: last_ms + 1 }))}
+          >
+            Zoom to its time
+          </a>{/if}
       </div>
       <svg viewBox="0 0 {buckets} {HEIGHT}" preserveAspectRatio="none" height={HEIGHT} aria-hidden="true">
         <path d={bars(lane.counts, max)} />

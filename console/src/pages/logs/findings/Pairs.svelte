@@ -20,14 +20,14 @@
     return [
       direction === 'first_leads'
         ? { name: 'Direction', value: 'A before B', note: 'so A can be the cause, or an early sign' }
-        : { name: 'Direction', value: 'unclear', note: 'they come together, in either order' },
+        : { name: 'Direction', value: 'unclear', note: 'they come at once, or in either order' },
       { name: 'Lag', value: duration(lag_ms), note: 'is the usual time from A to B' },
       {
         name: 'Support',
         value: count(support),
-        note: `times B followed ${within}, of ${count(episodes)} times A began`,
+        note: `times B followed A ${within}`,
       },
-      { name: 'Confidence', value: percent(confidence), note: 'of those times' },
+      { name: 'Confidence', value: percent(confidence), note: `of the ${count(episodes)} times that A began` },
       { name: 'Lift', value: count(lift), note: 'times as often as chance would give' },
     ];
   }

@@ -1,7 +1,8 @@
-import { link, route } from '$lib/route.svelte';
+import { route } from '$lib/route.svelte';
+import { searchLink } from '../search/query';
 
 export interface Lines {
-  q?: string;
+  trace_id?: string;
   from?: number;
   to?: number;
   pattern?: string | null;
@@ -16,10 +17,8 @@ export const SENSITIVITY = {
 export const FURTHER_PROJECTS = { name: 'projects', label: 'Further projects', placeholder: 'ids, with commas' };
 
 /** A link to the search for these lines. */
-export function linesLink(project: string, { q, from, to, pattern, source }: Lines): string {
-  const range = (from ?? to) === undefined ? { last: 'all' } : { from: from?.toString(), to: to?.toString() };
-  const filters = { q, pattern: pattern ?? undefined, source: source ?? undefined };
-  return link('logs', { name: project, tab: 'search', ...filters, ...range });
+export function linesLink(project: string, { pattern, source, ...rest }: Lines): string {
+  return searchLink(project, { ...rest, pattern_id: pattern ?? undefined, source: source ?? undefined });
 }
 
 /** A parameter of the address that lists names. */
