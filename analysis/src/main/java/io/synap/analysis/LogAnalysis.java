@@ -80,7 +80,7 @@ public final class LogAnalysis implements AutoCloseable {
         handlers.putAll(new LokiApi(store, index).handlers());
         analyses = new AnalysisCommands(store);
         handlers.putAll(analyses.handlers());
-        handlers.putAll(new BottleneckCommands(store).handlers());
+        handlers.putAll(new BottleneckCommands(store, calculations).handlers());
         handlers.putAll(new Shippers(store).handlers());
     }
 

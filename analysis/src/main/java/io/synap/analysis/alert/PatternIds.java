@@ -1,11 +1,11 @@
 package io.synap.analysis.alert;
 
-import io.synap.analysis.pattern.KnownPatterns;
 import io.synap.analysis.pattern.StoredPatterns;
 import io.synap.analysis.store.ProjectRooms;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +20,7 @@ final class PatternIds {
 
     private final ProjectRooms rooms;
     private final Map<String, String> present = new HashMap<>();
-    private @Nullable KnownPatterns known;
+    private @Nullable UnaryOperator<String> known;
     private long clearedMillis;
 
     PatternIds(ProjectRooms rooms) {
@@ -38,12 +38,12 @@ final class PatternIds {
 
     private void learn(String id) {
         if (!present.containsKey(id)) {
-            KnownPatterns all = known == null ? new StoredPatterns(rooms).known() : known;
+            UnaryOperator<String> all = known == null ? new StoredPatterns(rooms).presentIds() : known;
             if (known == null) {
-                present.replaceAll((former, before) -> all.idOf(former));
+                present.replaceAll((former, before) -> all.apply(former));
             }
             known = all;
-            present.put(id, all.idOf(id));
+            present.put(id, all.apply(id));
         }
     }
 

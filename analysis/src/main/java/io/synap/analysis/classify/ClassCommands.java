@@ -233,16 +233,26 @@ public final class ClassCommands {
         ClassRoom.Content changed = store.catalogue().exclusively(() -> {
             ClassRoom room = room(request);
             List<Correction> all = room.read().corrections();
-            if (all.size() >= CORRECTIONS_MAX
-                    && all.stream().noneMatch(each -> each.patternId().equals(id))) {
+            Set<String> replaced = correctedIds(all, pattern);
+            if (all.size() >= CORRECTIONS_MAX && replaced.isEmpty()) {
                 throw new SynapException(
                         ErrorCode.LIMIT_REACHED,
                         "a project has at most " + CORRECTIONS_MAX + " corrections; replace some by a rule");
             }
             room.put(correction);
+            // Similar patterns would go on learning from those under its former ids.
+            replaced.remove(id);
+            var _ = room.remove(replaced);
             return room.read();
         });
         return Reply.of(Classifier.of(changed).classify(pattern));
+    }
+
+    private static Set<String> correctedIds(List<Correction> all, SampledPattern pattern) {
+        return new Corrections(all)
+                .of(pattern.ids(), pattern.summary().template()).stream()
+                        .map(Correction::patternId)
+                        .collect(Collectors.toCollection(HashSet::new));
     }
 
     private static <T> @Nullable T choice(
@@ -260,10 +270,7 @@ public final class ClassCommands {
         List<Correction> all = room(request).read().corrections();
         Set<String> ids = new HashSet<>(Set.of(StoredPatterns.checkId(request.text("id"))));
         try {
-            SampledPattern pattern = pattern(request);
-            new Corrections(all)
-                    .of(pattern.ids(), pattern.summary().template())
-                    .forEach(each -> ids.add(each.patternId()));
+            ids.addAll(correctedIds(all, pattern(request)));
         } catch (SynapException failed) {
             // The correction of an evicted pattern stays until it is removed here.
             if (failed.code() != ErrorCode.PATTERN_NOT_FOUND

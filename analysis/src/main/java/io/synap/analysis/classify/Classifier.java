@@ -63,6 +63,11 @@ public final class Classifier {
         return classify(List.of(), template, level, example);
     }
 
+    /** The ids under which patterns were corrected. Some can be former ones. */
+    public List<String> correctedIds() {
+        return corrections.ids();
+    }
+
     /** Classifies a stored pattern, as its details show it. */
     public Classification classify(SampledPattern pattern) {
         return classify(

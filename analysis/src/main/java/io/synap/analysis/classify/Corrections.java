@@ -58,6 +58,10 @@ final class Corrections {
         return places;
     }
 
+    List<String> ids() {
+        return all.stream().map(Correction::patternId).toList();
+    }
+
     /** The corrections of a pattern with these ids, in their order, and then that of its template. The first one counts. */
     List<Correction> of(List<String> ids, String template) {
         return Stream.concat(ids.stream().map(byId::get), Stream.ofNullable(byTemplate.get(template)))

@@ -1,9 +1,9 @@
 package io.synap.analysis.duration;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.anomaly.Calculations;
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.Reply;
 import io.synap.analysis.command.Request;
 import io.synap.analysis.command.Right;
 import io.synap.analysis.records.Selection;
@@ -15,7 +15,6 @@ import java.util.Map;
 
 /** Finds the bottlenecks among the records of a project while the caller waits. Thread-safe. */
 public final class BottleneckCommands {
-    private static final Duration TIME_MAX = Duration.ofSeconds(10);
     private static final int LIMIT_DEFAULT = 20;
 
     private static final LogCommand FIND = Selection.declare(
@@ -27,22 +26,22 @@ public final class BottleneckCommands {
     public static final List<LogCommand> COMMANDS = List.of(FIND);
 
     private final LogStore store;
+    private final Calculations calculations;
 
-    public BottleneckCommands(LogStore store) {
+    public BottleneckCommands(LogStore store, Calculations calculations) {
         this.store = store;
+        this.calculations = calculations;
     }
 
     public Map<LogCommand, Handler> handlers() {
-        return Map.of(FIND, this::find);
+        return Map.of(FIND, calculations.handler(this::find));
     }
 
-    private Reply find(Request request) {
+    private ObjectNode find(Request request, Duration time) {
         int limit = (int) request.integer("limit", LIMIT_DEFAULT, 1, Bottlenecks.SERIES_MAX);
-        request.checkRange();
         Selection selection = new Selection(store, request.project(), request.arguments());
         Bottlenecks bottlenecks = new Bottlenecks(selection.patterns());
-        boolean isComplete = selection.forEach(bottlenecks::add, Selection.Progress.within(TIME_MAX));
-        return Reply.of(
-                Json.MAPPER.<ObjectNode>valueToTree(bottlenecks.result(limit)).put("timed_out", !isComplete));
+        boolean isComplete = selection.forEachNewestFirst(bottlenecks::add, Selection.Progress.within(time));
+        return Json.MAPPER.<ObjectNode>valueToTree(bottlenecks.result(limit)).put("timed_out", !isComplete);
     }
 }

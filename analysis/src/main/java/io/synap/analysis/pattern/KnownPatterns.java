@@ -1,6 +1,5 @@
 package io.synap.analysis.pattern;
 
-import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 
@@ -16,10 +15,6 @@ public final class KnownPatterns {
     public KnownPatterns(Map<String, PatternSummary> patterns, Map<String, String> successors) {
         this.patterns = patterns;
         this.successors = successors;
-    }
-
-    public Collection<PatternSummary> all() {
-        return patterns.values();
     }
 
     /** The present id. An id that leads to no pattern, such as an evicted one, stays as it is. */

@@ -61,7 +61,8 @@ public record PatternSummary(
                 count == 0 ? null : first,
                 count == 0 ? null : last,
                 LEVELS.get(severity),
-                levels,
+                // Most patterns have one level, and such a map takes a tenth of the heap.
+                levels.size() > 1 ? levels : Map.copyOf(levels),
                 edits.ignored(),
                 edits.inMerge(),
                 edits.splitVariable() == 0 ? null : (long) edits.splitVariable(),

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -72,23 +73,20 @@ public final class StoredPatterns {
         return summaries(stored.get().map(StoredPattern::readHead));
     }
 
-    /** Keeps all patterns on the heap, without their statistics. */
+    /** Keeps the summaries of all patterns on the heap: about 250 bytes and the template of each. */
     public KnownPatterns known() {
-        Map<String, StoredPattern.Head> heads = new HashMap<>();
-        stored.get().map(StoredPattern::readHead).forEach(head -> heads.put(head.id(), head));
-        Map<String, String> successors = new HashMap<>();
-        for (StoredPattern.Head head : heads.values()) {
-            String id = head.editsOrNone().inMerge() ? head.editsOrNone().mergedInto() : head.id();
-            head.formerIds().stream()
-                    .filter(former -> !heads.containsKey(former))
-                    .forEach(former -> successors.put(former, id));
-            if (!id.equals(head.id())) {
-                successors.put(head.id(), id);
-            }
-        }
-        return new KnownPatterns(
-                summaries(heads.values().stream()).collect(Collectors.toMap(PatternSummary::id, each -> each)),
-                successors);
+        Successors successors = new Successors();
+        Map<String, PatternSummary> all = new HashMap<>();
+        summaries(stored.get().map(StoredPattern::readHead).map(successors::add))
+                .forEach(each -> all.put(each.id(), each));
+        return new KnownPatterns(all, successors.byFormerId());
+    }
+
+    /** As {@link KnownPatterns#idOf}. It keeps only the ids that have changed. */
+    public UnaryOperator<String> presentIds() {
+        Successors successors = new Successors();
+        stored.get().map(StoredPattern::readHead).forEach(successors::add);
+        return new KnownPatterns(Map.of(), successors.byFormerId())::idOf;
     }
 
     /** The counts over time of the patterns that were seen from this time on. The parts of a merged pattern come one by one. */

@@ -7,7 +7,6 @@ import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.Reply;
 import io.synap.analysis.command.Request;
 import io.synap.analysis.command.Right;
-import io.synap.analysis.pattern.KnownPatterns;
 import io.synap.analysis.pattern.StoredPatterns;
 import io.synap.analysis.records.Selection;
 import io.synap.analysis.store.AnalysisSettings;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -269,8 +269,8 @@ public final class AnalysisCommands {
                 : ledger.before(later)
                         .orElseThrow(() -> new SynapException(
                                 ErrorCode.ANALYSIS_NOT_FOUND, "no earlier analysis of this kind is completed"));
-        KnownPatterns known = new StoredPatterns(store.rooms(request.project())).known();
-        return Reply.of(Comparison.of(later.id(), after, earlier.id(), ledger.inventory(outcome(earlier)), known));
+        UnaryOperator<String> presentId = new StoredPatterns(store.rooms(request.project())).presentIds();
+        return Reply.of(Comparison.of(later.id(), after, earlier.id(), ledger.inventory(outcome(earlier)), presentId));
     }
 
     private static Analysis.Outcome outcome(Analysis analysis) {

@@ -3,10 +3,12 @@ package io.synap.analysis.report;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.pattern.KnownPatterns;
 import io.synap.analysis.records.Selection;
+import io.synap.analysis.store.Checkpoint;
 import io.synap.analysis.store.LogStore;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.analysis.store.SourceState;
 import io.synap.analysis.upload.StoredFile;
+import io.synap.client.room.RoomInfo;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.Map;
@@ -17,6 +19,10 @@ import java.util.OptionalLong;
 final class Calculation {
     /** After this time it reads no further, and the result is partial. */
     private static final Duration TIME_MAX = Duration.ofMinutes(10);
+
+    private static final long SMALL_LINES_MAX = 50_000;
+    private static final long SMALL_BYTES_MAX = 16 << 20;
+    private static final long SMALL_PATTERNS_MAX = 10_000;
 
     record Result(Report report, Inventory inventory) {}
 
@@ -32,6 +38,17 @@ final class Calculation {
         this.analysis = analysis;
         scope = analysis.scope();
         rooms = store.rooms(analysis.project());
+    }
+
+    /** Whether it can take much heap or time. */
+    boolean isLarge() {
+        if (!scope.room().isEmpty()) {
+            RoomInfo room = rooms.rooms().info(scope.room());
+            return room.length() > SMALL_LINES_MAX || room.bytes() > SMALL_BYTES_MAX;
+        }
+        Checkpoint last = rooms.checkpoint();
+        long lines = scope.file().isEmpty() ? last.lines() : processedLines();
+        return lines > SMALL_LINES_MAX || last.patterns() > SMALL_PATTERNS_MAX;
     }
 
     /** Empty if all its lines are processed. Otherwise a number that grows while they arrive. */

@@ -1,7 +1,6 @@
 package io.synap.analysis.report;
 
 import io.synap.analysis.duration.Bottlenecks;
-import io.synap.analysis.pattern.KnownPatterns;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -58,13 +57,14 @@ record Comparison(
             double factor) {}
 
     /** A pattern is the same if it has the same id at present, or else the same template. */
-    static Comparison of(String id, Inventory after, String earlier, Inventory before, KnownPatterns known) {
-        Map<String, Inventory.Item> later = byKey(after, known::idOf);
+    static Comparison of(
+            String id, Inventory after, String earlier, Inventory before, UnaryOperator<String> presentId) {
+        Map<String, Inventory.Item> later = byKey(after, presentId);
         Map<String, String> ofTemplate = new HashMap<>();
-        after.patterns().forEach(each -> ofTemplate.putIfAbsent(each.template(), known.idOf(each.id())));
+        after.patterns().forEach(each -> ofTemplate.putIfAbsent(each.template(), presentId.apply(each.id())));
         Map<String, String> keys = new HashMap<>();
         for (Inventory.Item each : before.patterns()) {
-            String own = known.idOf(each.id());
+            String own = presentId.apply(each.id());
             keys.put(each.id(), later.containsKey(own) ? own : ofTemplate.getOrDefault(each.template(), own));
         }
         UnaryOperator<String> earlierKey = each -> keys.getOrDefault(each, each);
@@ -86,7 +86,7 @@ record Comparison(
                 vanished.add(new PatternChange(key, old.template(), old.category(), old.count(), 0, null));
             }
         });
-        List<DurationChange> durations = durations(before, earlierKey, after, known, later);
+        List<DurationChange> durations = durations(before, earlierKey, after, presentId, later);
         boolean isCut = Stream.of(appeared, vanished, changed, durations).anyMatch(each -> each.size() > LISTED_MAX);
         return new Comparison(
                 id,
@@ -152,14 +152,14 @@ record Comparison(
             Inventory before,
             UnaryOperator<String> earlierKey,
             Inventory after,
-            KnownPatterns known,
+            UnaryOperator<String> presentId,
             Map<String, Inventory.Item> later) {
         Map<List<String>, Inventory.Timing> former = new HashMap<>();
         before.durations()
                 .forEach(each -> former.putIfAbsent(List.of(earlierKey.apply(each.patternId()), each.name()), each));
         List<DurationChange> changes = new ArrayList<>();
         for (Inventory.Timing timing : after.durations()) {
-            String key = known.idOf(timing.patternId());
+            String key = presentId.apply(timing.patternId());
             Inventory.Timing old = former.get(List.of(key, timing.name()));
             Inventory.Item pattern = later.get(key);
             if (old == null || pattern == null || Math.min(old.count(), timing.count()) < DURATIONS_MIN) {

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,9 @@ final class Folds {
 
     private final KnownPatterns known;
     private final Classifier classifier;
+    /** By the present id of their pattern. */
+    private final Map<String, List<String>> correctedIds;
+
     private final Map<String, Classification> classified = new HashMap<>();
     private final Tally tally = new Tally();
     private final Bottlenecks bottlenecks;
@@ -38,6 +42,7 @@ final class Folds {
     Folds(LogStore store, String project, KnownPatterns known) {
         this.known = known;
         classifier = Classifier.of(store, project);
+        correctedIds = classifier.correctedIds().stream().collect(Collectors.groupingBy(known::idOf));
         bottlenecks = new Bottlenecks(known);
         correlations = new Correlations(known, Correlations.Options.ERRORS);
         ZoneId zone = ZoneId.of(store.catalogue().project(project).timeZone());
@@ -99,9 +104,11 @@ final class Folds {
     }
 
     private Classification classOf(Tally.Counted pattern) {
-        return classified.computeIfAbsent(
-                pattern.id,
-                id -> classifier.classify(List.of(id), pattern.template, pattern.level.text(), pattern.example));
+        return classified.computeIfAbsent(pattern.id, id -> {
+            List<String> ids = new ArrayList<>(List.of(id));
+            ids.addAll(correctedIds.getOrDefault(id, List.of()));
+            return classifier.classify(ids, pattern.template, pattern.level.text(), pattern.example);
+        });
     }
 
     private List<String> omissions(Bottlenecks.Result durations) {

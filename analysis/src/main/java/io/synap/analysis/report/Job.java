@@ -24,6 +24,7 @@ final class Job {
 
     private final CountDownLatch running = new CountDownLatch(1);
     private volatile int percent;
+    private volatile boolean isLarge;
     private volatile long markOffset;
     private long arrived = -1;
     private long arrivedNanos;
@@ -59,6 +60,14 @@ final class Job {
 
     int percent() {
         return percent;
+    }
+
+    boolean isLarge() {
+        return isLarge;
+    }
+
+    void markLarge() {
+        isLarge = true;
     }
 
     /** Leaves the event by which the next leader finds it. */

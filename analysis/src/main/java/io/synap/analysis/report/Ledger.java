@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -128,10 +129,8 @@ final class Ledger {
     }
 
     /** The latest change first. One that changes during the reading can be missing. */
-    private Stream<Analysis> latest() {
-        return info(project.analyses()).isEmpty()
-                ? Stream.of()
-                : events(From.last(), true).map(Ledger::read);
+    private Stream<RoomEvent<byte[]>> latestEvents() {
+        return info(project.analyses()).isEmpty() ? Stream.of() : events(From.last(), true);
     }
 
     /** One that changes during the reading can appear again later, and then that form counts. */
@@ -148,7 +147,9 @@ final class Ledger {
     /** The last analysis that was accepted before this one and is completed, of the same kind and the same room. */
     Optional<Analysis> before(Analysis later) {
         long offset = AnalysisId.parse(later.id()).offset();
-        return latest().filter(each -> each.deletedMs() == 0
+        return latestEvents()
+                .map(Ledger::read)
+                .filter(each -> each.deletedMs() == 0
                         && each.state().outcome() != null
                         && AnalysisId.parse(each.id()).offset() < offset
                         && each.scope().kind().equals(later.scope().kind())
@@ -158,7 +159,11 @@ final class Ledger {
 
     /** A completed analysis of the same records. */
     Optional<Analysis> withFingerprint(String fingerprint) {
-        return latest().limit(RECENT_MAX)
+        return latestEvents()
+                .limit(RECENT_MAX)
+                // Searching the text is much faster than parsing it.
+                .filter(event -> new String(event.value(), StandardCharsets.ISO_8859_1).contains(fingerprint))
+                .map(Ledger::read)
                 .filter(each -> each.deletedMs() == 0
                         && each.state().outcome() != null
                         && each.state().outcome().fingerprint().equals(fingerprint))

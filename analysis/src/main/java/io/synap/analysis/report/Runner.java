@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the analyses while this server may write. The projects take turns, and each uses at most one thread. An analysis that waits
- * for its lines uses none. Threads exist only while there is work. Thread-safe.
+ * for its lines uses none. Large ones share one thread, because the heap has no room for two, and so that they do not hold up small
+ * ones. Threads exist only while there is work. Thread-safe.
  */
 final class Runner implements AutoCloseable {
     /** Has an event for each analysis that has not ended; its key is the id. */
@@ -37,7 +38,6 @@ final class Runner implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Runner.class);
     private static final int PROJECT_JOBS_MAX = 100;
     private static final int JOBS_MAX = 1000;
-    private static final int THREADS = 2;
     private static final int ATTEMPTS_MAX = 3;
     private static final long LINES_PAUSE_MILLIS = 25;
     private static final long FAILURE_PAUSE_MILLIS = 1000;
@@ -45,22 +45,26 @@ final class Runner implements AutoCloseable {
 
     private final LogStore store;
     private final BlockingRooms<byte[]> rooms;
-    private final ScheduledThreadPoolExecutor threads = new ScheduledThreadPoolExecutor(
-            THREADS,
-            Thread.ofPlatform().name("synap-logs-analysis-", 1).daemon().factory(),
-            new ThreadPoolExecutor.DiscardPolicy());
+    private final ScheduledThreadPoolExecutor small = thread("synap-logs-analysis");
+    private final ScheduledThreadPoolExecutor large = thread("synap-logs-large-analysis");
 
     private final Map<String, Job> jobs = new ConcurrentHashMap<>();
-    /** The jobs that wait for their turn. A project is here while it has a task of the threads. Guarded by this. */
+    /** The jobs that wait for their turn. A project is here while it has a task of the small. Guarded by this. */
     private final Map<String, ArrayDeque<Job>> lanes = new HashMap<>();
 
     /** Continues the analyses that an earlier leader has left. */
     Runner(LogStore store) {
         this.store = store;
         rooms = store.client().rooms(Codec.bytes()).blocking();
-        threads.setKeepAliveTime(1, TimeUnit.SECONDS);
-        threads.allowCoreThreadTimeOut(true);
-        threads.execute(this::recover);
+        small.execute(this::recover);
+    }
+
+    private static ScheduledThreadPoolExecutor thread(String name) {
+        ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
+                1, Thread.ofPlatform().name(name).daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
+        thread.setKeepAliveTime(1, TimeUnit.SECONDS);
+        thread.allowCoreThreadTimeOut(true);
+        return thread;
     }
 
     private void recover() {
@@ -76,10 +80,10 @@ final class Runner implements AutoCloseable {
                                 }
                             }));
         } catch (RuntimeException failed) {
-            if (!threads.isShutdown()) {
+            if (!small.isShutdown()) {
                 LOG.warn(
                         "the queue of analyses cannot be read; the next attempt is in a second: {}", failed.toString());
-                var _ = threads.schedule(this::recover, FAILURE_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+                var _ = small.schedule(this::recover, FAILURE_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             }
         }
     }
@@ -125,7 +129,7 @@ final class Runner implements AutoCloseable {
     }
 
     private synchronized void count() {
-        store.counters().pendingAnalyses.set(threads.isShutdown() ? 0 : jobs.size());
+        store.counters().pendingAnalyses.set(small.isShutdown() ? 0 : jobs.size());
     }
 
     /** Tells everyone about an end that is stored, and stops the calculation. */
@@ -143,7 +147,7 @@ final class Runner implements AutoCloseable {
     private synchronized void enqueue(Job job) {
         String project = job.id().project();
         if (!lanes.containsKey(project)) {
-            threads.execute(() -> turn(project));
+            small.execute(() -> turn(project));
         }
         ArrayDeque<Job> lane = lanes.computeIfAbsent(project, _ -> new ArrayDeque<>());
         lane.removeIf(Job::isOver);
@@ -162,15 +166,23 @@ final class Runner implements AutoCloseable {
 
     private void turn(String project) {
         Job job = next(project);
-        if (job == null) {
-            return;
+        if (job != null) {
+            if (job.isLarge()) {
+                large.execute(() -> turn(job));
+            } else {
+                turn(job);
+            }
         }
+    }
+
+    private void turn(Job job) {
+        String project = job.id().project();
         long pauseMillis = FAILURE_PAUSE_MILLIS;
         try {
             attempt(job);
             pauseMillis = job.isOver() ? 0 : LINES_PAUSE_MILLIS;
         } catch (RuntimeException unwritable) {
-            if (!threads.isShutdown()) {
+            if (!small.isShutdown()) {
                 LOG.warn(
                         "the end of the analysis {} cannot be stored yet: {}",
                         job.id().text(),
@@ -180,7 +192,7 @@ final class Runner implements AutoCloseable {
             if (!job.isOver()) {
                 enqueue(job);
             }
-            var _ = threads.schedule(() -> turn(project), pauseMillis, TimeUnit.MILLISECONDS);
+            var _ = small.schedule(() -> turn(project), pauseMillis, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -192,7 +204,7 @@ final class Runner implements AutoCloseable {
                 analysis = run(job, ledger, analysis.get());
             }
         } catch (RuntimeException | OutOfMemoryError failed) {
-            if (threads.isShutdown()) {
+            if (small.isShutdown()) {
                 return;
             }
             String reason = reason(job, failed);
@@ -211,6 +223,11 @@ final class Runner implements AutoCloseable {
         Calculation calculation = new Calculation(store, analysis);
         OptionalLong awaited = calculation.awaitedLines();
         if (awaited.isPresent() && job.keepsWaiting(awaited.getAsLong())) {
+            return Optional.of(analysis);
+        }
+        if (!job.isLarge() && calculation.isLarge()) {
+            // Its next turn is on the other thread.
+            job.markLarge();
             return Optional.of(analysis);
         }
         var _ = ledger.change(job.id(), each -> each.hasEnded() ? each : each.started(now()));
@@ -233,7 +250,7 @@ final class Runner implements AutoCloseable {
                 noticeNanos[0] = System.nanoTime();
                 job.announce(Analysis.RUNNING, percent);
             }
-            return !job.isOver() && !threads.isShutdown();
+            return !job.isOver() && !small.isShutdown();
         };
     }
 
@@ -252,7 +269,8 @@ final class Runner implements AutoCloseable {
     /** The analyses stay as they are stored, for the next leader. */
     @Override
     public void close() {
-        threads.shutdownNow();
+        small.shutdownNow();
+        large.shutdownNow();
         count();
     }
 }

@@ -3,6 +3,7 @@ package io.synap.analysis.report;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.Request;
 import io.synap.analysis.records.RecordQuery;
+import io.synap.analysis.store.Checkpoint;
 import io.synap.analysis.store.Json;
 import io.synap.analysis.store.LogStore;
 import io.synap.analysis.store.ProjectRooms;
@@ -71,22 +72,29 @@ record Scope(String file, String room, ObjectNode filters) {
     }
 
     /**
-     * Changes with everything that a result depends on.
+     * Changes with everything that a result depends on. For a file, further lines of other sources do not count.
      *
      * @param inputEnd the end of the project's input that counts; edits of patterns pass through it too
      */
     String fingerprint(LogStore store, ProjectRooms rooms, long inputEnd) {
         RoomInfo read = rooms.rooms().info(room.isEmpty() ? rooms.records() : room);
-        List<Object> parts = new ArrayList<>(List.of(
-                this, version(read), store.catalogue().project(rooms.project()).timeZone()));
+        List<Object> parts = new ArrayList<>(
+                List.of(this, store.catalogue().project(rooms.project()).timeZone()));
         ProjectRooms.unless(
                 ErrorCode.ROOM_NOT_FOUND, () -> parts.add(version(rooms.rooms().info(rooms.classes()))));
-        if (room.isEmpty()) {
-            parts.add(List.of(inputEnd, rooms.checkpoint().remineOffset()));
+        if (!room.isEmpty()) {
+            parts.add(version(read));
+        } else if (file.isEmpty()) {
+            parts.add(List.of(version(read), inputEnd, rooms.checkpoint().remineOffset()));
             parts.add(new TreeSet<>(StoredFile.deletedIds(store.catalogue(), rooms.project())));
-        }
-        if (!file.isEmpty()) {
-            parts.add(storedFile(store, rooms.project()));
+        } else {
+            StoredFile stored = storedFile(store, rooms.project());
+            Checkpoint last = rooms.checkpoint();
+            // The retention removes the oldest records, so it has not reached the file while older ones are there.
+            boolean isWhole = read.oldest()
+                    .filter(oldest -> oldest.toEpochMilli() < stored.createdMillis())
+                    .isPresent();
+            parts.add(List.of(stored, last.controlOffset(), last.remineOffset(), isWhole ? -1 : read.firstOffset()));
         }
         try {
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(Json.write(parts)), 0, 12);

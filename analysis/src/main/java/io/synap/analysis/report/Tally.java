@@ -22,10 +22,8 @@ final class Tally {
 
     static final int TEXT_CHARS_MAX = 500;
 
-    /** The first patterns keep longer examples, because the class can depend on the end of a stack trace. */
-    private static final int LONG_EXAMPLES_MAX = 500;
-
-    private static final int LONG_CHARS_MAX = 8000;
+    /** As much as the rules for classes read. */
+    private static final int EXAMPLE_CHARS_MAX = 1000;
 
     /** The records of one pattern. */
     static final class Counted {
@@ -43,11 +41,11 @@ final class Tally {
             this.id = id;
         }
 
-        private void add(Found record, int exampleChars) {
+        private void add(Found record) {
             if (count++ == 0 || record.entry().level().compareTo(level) > 0) {
                 level = record.entry().level();
                 template = Chars.cut(record.stored().template(), TEXT_CHARS_MAX);
-                example = Chars.cut(record.entry().body(), exampleChars);
+                example = Chars.cut(record.entry().body(), EXAMPLE_CHARS_MAX);
             }
             firstMillis = Math.min(firstMillis, record.timeMillis());
             lastMillis = Math.max(lastMillis, record.timeMillis());
@@ -75,7 +73,7 @@ final class Tally {
             return;
         }
         int error = entry.level().compareTo(Level.ERROR) >= 0 ? 1 : 0;
-        all.add(record, 1);
+        all.add(record);
         errors += error;
         levels.merge(entry.level(), 1L, Long::sum);
         steps.add(record.timeMillis(), error);
@@ -85,8 +83,7 @@ final class Tally {
         }
         mined++;
         if (patterns.size() < PATTERNS_MAX || patterns.containsKey(record.patternId())) {
-            patterns.computeIfAbsent(record.patternId(), Counted::new)
-                    .add(record, patterns.size() <= LONG_EXAMPLES_MAX ? LONG_CHARS_MAX : TEXT_CHARS_MAX);
+            patterns.computeIfAbsent(record.patternId(), Counted::new).add(record);
         } else {
             uncounted++;
         }

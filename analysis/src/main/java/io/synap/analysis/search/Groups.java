@@ -48,7 +48,7 @@ final class Groups {
      */
     List<Group> count(Search search, ProjectRooms rooms) {
         UnaryOperator<String> present =
-                field.equals("pattern_id") ? new StoredPatterns(rooms).known()::idOf : Groups::cut;
+                field.equals("pattern_id") ? new StoredPatterns(rooms).presentIds() : Groups::cut;
         search.countBy(field, value -> {
             Group group = groups.computeIfAbsent(present.apply(value), each -> new Group(each, steps.count()));
             if (groups.size() > groupsMax) {

@@ -9,6 +9,7 @@ import java.util.Map;
  *
  * @param number counts the checkpoints of the project
  * @param inputOffset the committed offset: the first event of the input that is not counted
+ * @param controlOffset of the last {@link Control} event that is applied, such as an edit of a pattern
  * @param remineOffset the next event of the records while they are mined again; else -1
  * @param remineEnd the stream id before which the records are mined again
  * @param lines of all sources, also of those that are deleted
@@ -24,6 +25,7 @@ import java.util.Map;
 public record Checkpoint(
         long number,
         long inputOffset,
+        long controlOffset,
         long remineOffset,
         String remineEnd,
         long lines,
@@ -38,7 +40,7 @@ public record Checkpoint(
         Map<Long, Refusal> refusals) {
     /** Before the first one. */
     public static final Checkpoint NONE =
-            new Checkpoint(0, 0, -1, "", 0, 0, 0, Map.of(), 0, 0, List.of(), 0, List.of(), Map.of());
+            new Checkpoint(0, 0, 0, -1, "", 0, 0, 0, Map.of(), 0, 0, List.of(), 0, List.of(), Map.of());
 
     /** @param code the name of an error */
     public record Refusal(String code, String message) {}

@@ -72,6 +72,7 @@ final class ProjectConsumer {
     private long streamBytes;
     private long number;
     private long inputOffset;
+    private long controlOffset;
     private long remineOffset;
     private String remineEnd;
     private long evicted;
@@ -98,6 +99,7 @@ final class ProjectConsumer {
         refusals = new TreeMap<>(last.refusals());
         number = last.number();
         inputOffset = last.inputOffset();
+        controlOffset = last.controlOffset();
         remineOffset = last.remineOffset();
         remineEnd = last.remineEnd();
         evicted = last.evictedPatterns();
@@ -172,6 +174,7 @@ final class ProjectConsumer {
             if (each.type().equals(type)) {
                 commitIfFull(Batch.LINES_MAX);
                 apply(each, event);
+                controlOffset = event.offset();
                 return true;
             }
         }
@@ -375,6 +378,7 @@ final class ProjectConsumer {
         state.write(new Checkpoint(
                 ++number,
                 inputOffset,
+                controlOffset,
                 remineOffset,
                 remineEnd,
                 total.lines,

@@ -7,6 +7,7 @@ import io.synap.analysis.duration.Bottlenecks;
 import io.synap.analysis.report.Notice;
 import io.synap.analysis.store.Json;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.Trim;
 import io.synap.server.Eventually;
@@ -17,6 +18,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -108,6 +110,54 @@ class AnalysesTest {
         assertThat(analyses.completed(request).path("records").asLong()).isEqualTo(60);
         server.delete(analyses.path("/files/" + second)).ok();
         assertThat(analyses.completed(request).path("records").asLong()).isEqualTo(30);
+    }
+
+    @Test
+    void theResultOfAFileIsReusedAfterOtherLinesButNotAfterAnEditOrTheRetention() {
+        JsonNode first = analyses.of(LOG);
+        String request = "{'file':'" + first.path("file").asText() + "'}";
+        analyses.of("another file\n");
+        assertThat(analyses.post(request).ok().path("id")).isEqualTo(first.path("id"));
+
+        String pattern = first.at("/result/patterns/0/pattern_id").asText();
+        server.send("PATCH", analyses.path("/patterns/" + pattern), "{\"ignored\":true}")
+                .ok();
+        assertThat(analyses.completed(request).at("/result/patterns")).hasSize(1);
+
+        server.client().rooms().blocking().trim(ProjectRooms.RECORDS + analyses.project(), new Trim.KeepEvents(1));
+        assertThat(analyses.completed(request).at("/result/summary/partial").asText())
+                .contains("retention");
+    }
+
+    @Test
+    void aCorrectionCountsAfterItsPatternIsMergedIntoAnother() {
+        JsonNode patterns = analyses.of(Analyses.log(3, i -> i == 0 ? "ERROR export broke" : "ERROR the cart is gone"))
+                .at("/result/patterns");
+        String cart = patterns.at("/0/pattern_id").asText();
+        String export = patterns.at("/1/pattern_id").asText();
+        server.send("PUT", analyses.path("/patterns/" + export + "/correction"), "{\"category\":\"external\"}")
+                .ok();
+        server.post(analyses.path("/patterns/merge"), "{\"ids\":[\"" + cart + "\",\"" + export + "\"]}")
+                .ok();
+
+        assertThat(analyses.completed("{}")
+                        .at("/result/patterns/0/evidence/0/rule")
+                        .asText())
+                .isEqualTo("correction:" + export);
+    }
+
+    @Test
+    void aLargeAnalysisIsHandedToItsThread() {
+        String room = "large-" + analyses.project();
+        BlockingRooms<String> rooms = server.client().rooms().blocking();
+        rooms.create(room);
+        List<NewEvent<String>> events = Collections.nCopies(10, NewEvent.of("paid".repeat(10_000)));
+        IntStream.range(0, 45).forEach(_ -> rooms.publishAll(room, events));
+
+        String id = analyses.start("{'room':'" + room + "'}");
+
+        assertThat(analyses.ended(id).path("records").asLong()).isEqualTo(450);
+        rooms.delete(room);
     }
 
     @Test
@@ -239,6 +289,11 @@ class AnalysesTest {
             Iterator<JsonNode> notices = notices(first, "");
             String request = "{'file':'" + waiting.upload("one line\n") + "'}";
             IntStream.range(0, 100).forEach(_ -> ids.add(waiting.start(request)));
+            first.send(
+                            "PUT",
+                            waiting.path("/classes/rules.yaml"),
+                            "rules: [{id: a, any: one line, category: external}]")
+                    .ok();
             assertThat(waiting.post(request).code()).isEqualTo("TOO_MANY_REQUESTS");
 
             first.delete(waiting.path("/analyses/" + ids.removeFirst())).ok();
@@ -256,6 +311,10 @@ class AnalysesTest {
             Analyses resumed = new Analyses(second, project);
             ids.forEach(
                     id -> assertThat(resumed.ended(id).path("records").asLong()).isEqualTo(1));
+            assertThat(resumed.get(ids.getFirst())
+                            .at("/result/summary/classes/external")
+                            .asLong())
+                    .isEqualTo(1);
             assertThat(resumed.list("status=cancelled").path("data")).hasSize(1);
         }
     }

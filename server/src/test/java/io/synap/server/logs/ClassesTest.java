@@ -164,6 +164,19 @@ class ClassesTest {
     }
 
     @Test
+    void aCorrectionReplacesOneUnderAFormerId() {
+        String cart = id("cart");
+        String refused = id("refused");
+        var _ = correct(refused, "{\"category\":\"external\"}").ok();
+        edit("/merge", "{\"ids\":[\"" + cart + "\",\"" + refused + "\"]}");
+
+        var _ = correct(cart, "{\"category\":\"configuration\"}").ok();
+
+        assertThat(server.get(base + "/classes/corrections").ok().path("data")).hasSize(1);
+        assertThat(list("category=external")).isEmpty();
+    }
+
+    @Test
     void wrongCorrectionsAreRefused() {
         assertThat(List.of(
                         "{}",
