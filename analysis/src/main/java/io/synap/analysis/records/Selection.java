@@ -64,13 +64,14 @@ public final class Selection {
      */
     public boolean forEach(Consumer<Found> reader, Progress progress) {
         RoomInfo room = rooms.rooms().info(rooms.records());
-        double offsets = room.nextOffset() - room.firstOffset();
+        // Not by offsets, which jump after a crash.
+        double read = 0;
         Iterator<RoomEvent<byte[]>> events = rooms.events(rooms.records(), From.first())
                 .takeWhile(event -> event.offset() < room.nextOffset())
                 .iterator();
         while (events.hasNext()) {
             RoomEvent<byte[]> event = events.next();
-            if (!progress.goesOn((event.offset() - room.firstOffset()) / offsets)) {
+            if (!progress.goesOn(read++ / Math.max(1, room.length()))) {
                 return false;
             }
             read(event, reader);
@@ -81,12 +82,12 @@ public final class Selection {
     /** The same from the last event to the first, so that a reading that is ended has the latest records. */
     public boolean forEachNewestFirst(Consumer<Found> reader, Progress progress) {
         RoomInfo room = rooms.rooms().info(rooms.records());
-        double offsets = room.nextOffset() - room.firstOffset();
+        double read = 0;
         for (long next = room.nextOffset() - 1; next >= room.firstOffset(); ) {
             ReadOptions backwards = new ReadOptions(From.offset(next), PAGE_EVENTS, Duration.ZERO, true);
             EventPage<byte[]> page = rooms.rooms().read(rooms.records(), backwards);
             for (RoomEvent<byte[]> event : page.events()) {
-                if (!progress.goesOn((room.nextOffset() - 1 - event.offset()) / offsets)) {
+                if (!progress.goesOn(read++ / Math.max(1, room.length()))) {
                     return false;
                 }
                 read(event, reader);

@@ -57,14 +57,16 @@ final class Calculation {
             return OptionalLong.empty();
         }
         long committed = rooms.checkpoint().inputOffset();
+        // Offsets jump after a crash, so the last one that is committed can stay below the end.
+        boolean isProcessed = committed >= analysis.inputEnd() || rooms.backlog().length() == 0;
         if (scope.file().isEmpty()) {
-            return committed >= analysis.inputEnd() ? OptionalLong.empty() : OptionalLong.of(committed);
+            return isProcessed ? OptionalLong.empty() : OptionalLong.of(committed);
         }
         StoredFile file = scope.storedFile(store, rooms.project());
         if (file.endedMillis() == 0) {
             return OptionalLong.of(processedLines());
         }
-        return committed > file.lastOffset() && committed >= analysis.inputEnd()
+        return committed > file.lastOffset() && isProcessed
                 ? OptionalLong.empty()
                 : OptionalLong.of(committed);
     }
@@ -128,8 +130,7 @@ final class Calculation {
             return lines == 0 ? 1 : Math.min(1, processedLines() / (double) lines);
         }
         double stored = rooms.rooms().info(rooms.records()).length();
-        return stored
-                / Math.max(1, stored + analysis.inputEnd() - rooms.checkpoint().inputOffset());
+        return stored / Math.max(1, stored + rooms.backlog().length());
     }
 
     private Result ofFile(Folds folds) {

@@ -74,7 +74,7 @@ final class RoomLines {
 
     private boolean entries(BiConsumer<RoomEvent<byte[]>, Entry> reader, Selection.Progress progress) {
         StreamParser parser = new StreamParser("");
-        double offsets = room.nextOffset() - room.firstOffset();
+        double read = 0;
         Iterator<RoomEvent<byte[]>> events = rooms.events(room.room(), From.first())
                 .takeWhile(event -> event.offset() < room.nextOffset())
                 .iterator();
@@ -84,9 +84,10 @@ final class RoomLines {
                 batch.add(events.next());
                 chars += batch.getLast().data().map(data -> data.length).orElse(1024);
             }
-            if (!progress.goesOn((batch.getFirst().offset() - room.firstOffset()) / offsets)) {
+            if (!progress.goesOn(read / Math.max(1, room.length()))) {
                 return false;
             }
+            read += batch.size();
             // Each line is whole, so it gives one entry.
             List<Entry> entries = parser.parse(
                     batch.stream().map(RoomLines::line).toList(),

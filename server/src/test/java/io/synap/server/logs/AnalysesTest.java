@@ -2,6 +2,7 @@ package io.synap.server.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.analysis.report.AnalysisId;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.duration.Bottlenecks;
 import io.synap.analysis.report.Notice;
@@ -282,6 +283,7 @@ class AnalysesTest {
             "persistence.enabled=true", "persistence.dir=" + data, "logs.analyses_max=101", "logs.worker_threads=0"
         };
         String project;
+        String overGap;
         List<String> ids = new ArrayList<>();
         try (LogServer first = LogServer.start(settings)) {
             Analyses waiting = Analyses.of(first);
@@ -305,6 +307,13 @@ class AnalysesTest {
                             .at("/result/summary/partial")
                             .isNull())
                     .isTrue();
+            // As after a crash, the input ends behind its last event.
+            Analyses other = Analyses.of(first);
+            other.upload("one line\n");
+            String input = ProjectRooms.INPUT + other.project();
+            BlockingRooms<String> rooms = first.client().rooms().blocking();
+            rooms.remove(input, rooms.publish(input, "gone").offset());
+            overGap = other.start("{}");
         }
         settings[3] = "logs.worker_threads=1";
         try (LogServer second = LogServer.start(settings)) {
@@ -315,6 +324,11 @@ class AnalysesTest {
                             .at("/result/summary/classes/external")
                             .asLong())
                     .isEqualTo(1);
+            assertThat(new Analyses(second, AnalysisId.parse(overGap).project())
+                            .ended(overGap)
+                            .at("/result/summary/partial")
+                            .isNull())
+                    .isTrue();
             assertThat(resumed.list("status=cancelled").path("data")).hasSize(1);
         }
     }
