@@ -22,7 +22,7 @@ public final class MeaningCommands {
             @Nullable Integer meaningRank,
             double similarity) {}
 
-    private record Answer(List<Row> matches, String encoder, long patterns, long patternsWithoutVector) {}
+    private record Answer(List<Row> matches, String encoder, long patterns, long patternsWithoutVector, boolean timedOut) {}
 
     private static final LogCommand FIND = LogCommand.of(
                     "logs.find_patterns",
@@ -30,7 +30,7 @@ public final class MeaningCommands {
                     "Finds the patterns that answer a question, by their words and their meaning.")
             .at("GET", LogCommand.PROJECT + "/pattern-search")
             .takes("project:string question:string limit?:integer")
-            .answers("matches:array encoder:string patterns:integer patterns_without_vector:integer");
+            .answers("matches:array encoder:string patterns:integer patterns_without_vector:integer timed_out:boolean");
 
     public static final List<LogCommand> COMMANDS = List.of(FIND);
 
@@ -48,7 +48,7 @@ public final class MeaningCommands {
         int limit = (int) request.integer("limit", 10, 1, PatternSearch.LIMIT_MAX);
         PatternSearch.Result found = search.find(request.project(), request.text("question"), limit);
         List<Row> rows = found.matches().stream().map(MeaningCommands::row).toList();
-        return Reply.of(new Answer(rows, found.encoder(), found.patterns(), found.patternsWithoutVector()));
+        return Reply.of(new Answer(rows, found.encoder(), found.patterns(), found.patternsWithoutVector(), found.timedOut()));
     }
 
     private static Row row(PatternSearch.Match match) {

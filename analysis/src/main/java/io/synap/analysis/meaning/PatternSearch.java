@@ -40,8 +40,9 @@ public final class PatternSearch implements AutoCloseable {
      * @param encoder the name of the one that has made the vectors
      * @param patterns how many were searched
      * @param patternsWithoutVector how many of them could only be found by their words
+     * @param timedOut whether the time has ended before all patterns were searched
      */
-    public record Result(List<Match> matches, String encoder, long patterns, long patternsWithoutVector) {}
+    public record Result(List<Match> matches, String encoder, long patterns, long patternsWithoutVector, boolean timedOut) {}
 
     public static final int LIMIT_MAX = Ranking.RANKS_MAX;
     private static final int QUESTION_CHARS_MAX = 1000;
@@ -56,6 +57,7 @@ public final class PatternSearch implements AutoCloseable {
     private final Supplier<Encoder> loader;
     private final Vectors vectors;
     private final Duration encoding;
+    private final Duration timeMax;
     private final AtomicBoolean isFilling = new AtomicBoolean();
     private volatile boolean isClosed;
     private @Nullable Encoder loaded;
@@ -65,22 +67,24 @@ public final class PatternSearch implements AutoCloseable {
                 project -> new StoredPatterns(store.rooms(project)).summaries(),
                 () -> Encoders.load(store.settings().meaning().modelFolder()),
                 store.settings().meaning().vectorBytesMax(),
-                ENCODING);
+                ENCODING,
+ store.settings().index().searchTimeMax());
     }
 
     PatternSearch(
             Function<String, Stream<PatternSummary>> patterns,
             Supplier<Encoder> loader,
             long bytesMax,
-            Duration encoding) {
+            Duration encoding, Duration timeMax) {
         this.patterns = patterns;
         this.loader = loader;
         this.vectors = new Vectors(bytesMax);
         this.encoding = encoding;
+        this.timeMax = timeMax;
     }
 
     /**
-     * Reads all patterns of the project once. Ignored patterns are not found.
+     * Reads all patterns of the project once, within a time limit. Ignored patterns are not found.
      *
      * @param limit more than {@link #LIMIT_MAX} gives worse matches
      * @throws io.synap.protocol.error.SynapException PROJECT_NOT_FOUND; INVALID_ARGUMENT if the question has no word or is too long
@@ -96,9 +100,10 @@ public final class PatternSearch implements AutoCloseable {
         Ranking ranking = new Ranking(new Question(question));
         long round = vectors.nextRound();
         long nanosLeft = encoding.toNanos();
+        long deadline = System.nanoTime() + timeMax.toNanos();
         long count = 0;
         long missing = 0;
-        for (; all.hasNext(); count++) {
+        for (; all.hasNext() && System.nanoTime() - deadline < 0; count++) {
             PatternSummary pattern = all.next();
             String text = textOf(pattern);
             byte[] vector = vectors.get(project, text);
@@ -112,11 +117,14 @@ public final class PatternSearch implements AutoCloseable {
             double similarity = vector == null ? 0 : encoder.similarity(asked, vector);
             ranking.add(pattern, text, similarity >= encoder.similarityMin() ? similarity : 0, vector != null);
         }
-        vectors.keepUsedSince(project, round);
+        boolean timedOut = all.hasNext();
+        if (!timedOut) {
+            vectors.keepUsedSince(project, round);
+        }
         if (missing > 0 && isFilling.compareAndSet(false, true)) {
             Thread.ofPlatform().daemon().name("synap-logs-vectors").start(() -> fill(project, encoder));
         }
-        return new Result(ranking.matches(limit), encoder.name(), count, missing);
+        return new Result(ranking.matches(limit), encoder.name(), count, missing, timedOut);
     }
 
     private Iterator<PatternSummary> searched(String project) {

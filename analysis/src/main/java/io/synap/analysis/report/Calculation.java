@@ -58,7 +58,8 @@ final class Calculation {
         }
         long committed = rooms.checkpoint().inputOffset();
         // Offsets jump after a crash, so the last one that is committed can stay below the end.
-        boolean isProcessed = committed >= analysis.inputEnd() || rooms.backlog().length() == 0;
+        boolean isProcessed =
+                committed >= analysis.inputEnd() || rooms.backlog().length() == 0;
         if (scope.file().isEmpty()) {
             return isProcessed ? OptionalLong.empty() : OptionalLong.of(committed);
         }
@@ -66,9 +67,7 @@ final class Calculation {
         if (file.endedMillis() == 0) {
             return OptionalLong.of(processedLines());
         }
-        return committed > file.lastOffset() && isProcessed
-                ? OptionalLong.empty()
-                : OptionalLong.of(committed);
+        return committed > file.lastOffset() && isProcessed ? OptionalLong.empty() : OptionalLong.of(committed);
     }
 
     private long processedLines() {

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * What a request looks for, in any mode. Immutable.
  *
  * @param patterns those that were found by meaning, the best first; null in the mode {@code text}
+ * @param isLate whether the time has ended before all patterns were searched
  */
-record Question(Criteria criteria, @Nullable List<PatternSearch.Match> patterns) {
+record Question(Criteria criteria, @Nullable List<PatternSearch.Match> patterns, boolean isLate) {
     /** As {@link LogCommand#takes} has them, beside those of {@link Selection#declare}. */
     static final String ARGUMENTS = "project:string q?:string mode?:string patterns?:integer last_ms?:integer";
 
@@ -27,7 +28,7 @@ record Question(Criteria criteria, @Nullable List<PatternSearch.Match> patterns)
     private static final long LAST_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
 
     /** @param finder gives the patterns for a question and a limit */
-    static Question of(LogStore store, Request request, BiFunction<String, Integer, List<PatternSearch.Match>> finder) {
+    static Question of(LogStore store, Request request, BiFunction<String, Integer, PatternSearch.Result> finder) {
         String mode = request.text("mode", "text");
         if (!Set.of("text", "meaning", "both").contains(mode)) {
             throw Request.invalid("mode must be text, meaning or both");
@@ -41,20 +42,20 @@ record Question(Criteria criteria, @Nullable List<PatternSearch.Match> patterns)
             arguments.put("from", store.clock().millis() - request.integer("last_ms", 0, 1, LAST_MILLIS_MAX));
         }
         if (mode.equals("text")) {
-            return new Question(Criteria.of(store, request.project(), arguments), null);
+            return new Question(Criteria.of(store, request.project(), arguments), null, false);
         }
         String text = Criteria.textOf(arguments);
         if (text.isBlank()) {
             throw Request.invalid("the mode " + mode + " needs a question in q");
         }
-        List<PatternSearch.Match> found = finder.apply(text, most);
-        List<String> ids = found.stream().map(PatternSearch.Match::id).toList();
-        return new Question(Criteria.of(store, request.project(), arguments, mode.equals("both"), ids), found);
+        PatternSearch.Result found = finder.apply(text, most);
+        List<String> ids = found.matches().stream().map(PatternSearch.Match::id).toList();
+        return new Question(Criteria.of(store, request.project(), arguments, mode.equals("both"), ids), found.matches(), found.timedOut());
     }
 
     /** Adds what every answer says about itself. */
     ObjectNode describe(Search search, ObjectNode json) {
-        json.put("timed_out", search.isLate()).put("partial", search.isPartial());
+        json.put("timed_out", isLate || search.isLate()).put("partial", isLate || search.isPartial());
         json.set("index", search.lag().json());
         if (patterns != null) {
             ArrayNode shown = json.putArray("patterns");

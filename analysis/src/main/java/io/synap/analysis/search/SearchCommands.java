@@ -76,7 +76,7 @@ public final class SearchCommands {
         return Question.of(
                 store,
                 request,
-                (text, most) -> meaning.find(request.project(), text, most).matches());
+                (text, most) -> meaning.find(request.project(), text, most));
     }
 
     private Search start(Criteria criteria) {

@@ -64,7 +64,7 @@ class PatternSearchTest {
             Patterns.of("variable", "<*>", 1)));
 
     private PatternSearch search(long bytesMax, Duration encoding) {
-        return new PatternSearch(project -> patterns.stream(), () -> encoder, bytesMax, encoding);
+        return new PatternSearch(project -> patterns.stream(), () -> encoder, bytesMax, encoding, ENOUGH);
     }
 
     private static List<String> ids(PatternSearch.Result result) {
@@ -83,6 +83,14 @@ class PatternSearchTest {
     })
     void theBestPatternIsTheFirst(String question, String id) {
         assertThat(ids(search(1 << 20, ENOUGH).find("a", question, 1))).containsExactly(id);
+    }
+
+    @Test
+    void aSearchEndsAtItsTimeLimitAndSaysSo() {
+        PatternSearch hurried = new PatternSearch(_ -> patterns.stream(), () -> encoder, 0, ENOUGH, Duration.ZERO);
+
+        assertThat(hurried.find("a", "disk", 5)).matches(found -> found.timedOut() && found.patterns() == 0);
+        assertThat(search(1 << 20, ENOUGH).find("a", "disk", 5).timedOut()).isFalse();
     }
 
     @Test

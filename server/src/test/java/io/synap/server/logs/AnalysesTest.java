@@ -2,9 +2,9 @@ package io.synap.server.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.analysis.report.AnalysisId;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.duration.Bottlenecks;
+import io.synap.analysis.report.AnalysisId;
 import io.synap.analysis.report.Notice;
 import io.synap.analysis.store.Json;
 import io.synap.analysis.store.ProjectRooms;
