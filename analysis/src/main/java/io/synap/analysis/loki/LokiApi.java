@@ -121,9 +121,7 @@ public final class LokiApi {
                 handler(STATS, Streams::stats),
                 handler(VOLUME, call -> new Volumes(call).total()),
                 handler(VOLUME_RANGE, call -> new Volumes(call).range()),
-                handler(
-                        PATTERNS,
-                        call -> new Patterns(call, new StoredPatterns(store.rooms(call.project())).known()).answer()),
+                handler(PATTERNS, call -> new Patterns(call, new StoredPatterns(store.rooms(call.project()))).answer()),
                 handler(DETECTED_LABELS, Streams::detectedLabels),
                 handler(FIELDS, call -> new DetectedFields(call).names()),
                 handler(FIELD_VALUES, call -> new DetectedFields(call).values()),

@@ -1,8 +1,7 @@
 package io.synap.analysis.loki;
 
 import io.synap.analysis.parse.Entry;
-import io.synap.analysis.pattern.KnownPatterns;
-import io.synap.analysis.pattern.PatternSummary;
+import io.synap.analysis.pattern.StoredPatterns;
 import io.synap.analysis.records.RecordQuery.Found;
 import java.io.IOException;
 import java.util.Comparator;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
 /** Counts the mined patterns of some lines, and writes them as LogQL's filter {@code |>} takes them. Confined to one thread. */
@@ -42,14 +42,16 @@ final class Patterns {
     private record Shown(String pattern, String level, List<List<Long>> samples) {}
 
     private final Call call;
-    private final KnownPatterns known;
+    private final StoredPatterns stored;
+    private final UnaryOperator<String> presentId;
     private final long stepNanos;
     private final Map<Key, Counts> all = new HashMap<>();
     private long heldBytes;
 
-    Patterns(Call call, KnownPatterns known) {
+    Patterns(Call call, StoredPatterns stored) {
         this.call = call;
-        this.known = known;
+        this.stored = stored;
+        this.presentId = stored.presentIds();
         this.stepNanos = call.parameters().step();
     }
 
@@ -63,12 +65,21 @@ final class Patterns {
         if (heldBytes >= HELD_BYTES_MAX || all.size() > SHOWN_MAX) {
             call.lines().markPartial();
         }
+        List<Map.Entry<Key, Counts>> greatest = all.entrySet().stream()
+                .sorted(Comparator.comparingLong((Map.Entry<Key, Counts> each) -> -each.getValue().total)
+                        .thenComparing(each -> each.getValue().template))
+                .limit(SHOWN_MAX)
+                .toList();
+        Map<String, String> templates = new HashMap<>();
+        greatest.forEach(each -> templates.put(each.getKey().id(), each.getValue().template));
+        // Only these get their present templates, because the heap has no room for all patterns in each request.
+        stored.summaries().forEach(each -> templates.replace(each.id(), each.template()));
         call.data()
-                .writeObject(all.entrySet().stream()
-                        .sorted(Comparator.comparingLong((Map.Entry<Key, Counts> each) -> -each.getValue().total)
-                                .thenComparing(each -> each.getValue().template))
-                        .limit(SHOWN_MAX)
-                        .map(each -> shown(each.getKey(), each.getValue()))
+                .writeObject(greatest.stream()
+                        .map(each -> shown(
+                                each.getKey(),
+                                templates.getOrDefault(each.getKey().id(), ""),
+                                each.getValue()))
                         .toList());
     }
 
@@ -77,14 +88,12 @@ final class Patterns {
         // A template has no blanks at its ends.
         String message = entry.message().strip();
         Key key = new Key(
-                known.idOf(record.patternId()),
+                presentId.apply(record.patternId()),
                 entry.level().text(),
                 !entry.body().startsWith(message),
                 !entry.body().endsWith(message));
         Counts counts = all.computeIfAbsent(key, _ -> {
-            String template = known.find(key.id())
-                    .map(PatternSummary::template)
-                    .orElse(record.stored().template());
+            String template = record.stored().template();
             hold(2L * SAMPLE_BYTES + 2L * template.length());
             return new Counts(template);
         });
@@ -100,8 +109,8 @@ final class Patterns {
         heldBytes += bytes;
     }
 
-    private static Shown shown(Key key, Counts counts) {
-        String text = (key.hasPrefix() ? ANY : "") + counts.template + (key.hasSuffix() ? ANY : "");
+    private static Shown shown(Key key, String template, Counts counts) {
+        String text = (key.hasPrefix() ? ANY : "") + template + (key.hasSuffix() ? ANY : "");
         return new Shown(
                 PLACEHOLDERS.matcher(text).replaceAll(ANY),
                 key.level(),

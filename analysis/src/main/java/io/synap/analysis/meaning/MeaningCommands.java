@@ -22,7 +22,8 @@ public final class MeaningCommands {
             @Nullable Integer meaningRank,
             double similarity) {}
 
-    private record Answer(List<Row> matches, String encoder, long patterns, long patternsWithoutVector, boolean timedOut) {}
+    private record Answer(
+            List<Row> matches, String encoder, long patterns, long patternsWithoutVector, boolean timedOut) {}
 
     private static final LogCommand FIND = LogCommand.of(
                     "logs.find_patterns",
@@ -48,7 +49,8 @@ public final class MeaningCommands {
         int limit = (int) request.integer("limit", 10, 1, PatternSearch.LIMIT_MAX);
         PatternSearch.Result found = search.find(request.project(), request.text("question"), limit);
         List<Row> rows = found.matches().stream().map(MeaningCommands::row).toList();
-        return Reply.of(new Answer(rows, found.encoder(), found.patterns(), found.patternsWithoutVector(), found.timedOut()));
+        return Reply.of(
+                new Answer(rows, found.encoder(), found.patterns(), found.patternsWithoutVector(), found.timedOut()));
     }
 
     private static Row row(PatternSearch.Match match) {

@@ -4,6 +4,7 @@ import io.synap.analysis.command.Request;
 import io.synap.analysis.pattern.PatternSummary;
 import io.synap.analysis.pattern.StoredPatterns;
 import io.synap.analysis.store.LogStore;
+import java.lang.ref.SoftReference;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -42,7 +43,10 @@ public final class PatternSearch implements AutoCloseable {
      * @param patternsWithoutVector how many of them could only be found by their words
      * @param timedOut whether the time has ended before all patterns were searched
      */
-    public record Result(List<Match> matches, String encoder, long patterns, long patternsWithoutVector, boolean timedOut) {}
+    public record Result(
+            List<Match> matches, String encoder, long patterns, long patternsWithoutVector, boolean timedOut) {
+        public static final Result NONE = new Result(List.of(), "", 0, 0, false);
+    }
 
     public static final int LIMIT_MAX = Ranking.RANKS_MAX;
     private static final int QUESTION_CHARS_MAX = 1000;
@@ -55,12 +59,14 @@ public final class PatternSearch implements AutoCloseable {
 
     private final Function<String, Stream<PatternSummary>> patterns;
     private final Supplier<Encoder> loader;
-    private final Vectors vectors;
+    private final long bytesMax;
     private final Duration encoding;
     private final Duration timeMax;
     private final AtomicBoolean isFilling = new AtomicBoolean();
     private volatile boolean isClosed;
     private @Nullable Encoder loaded;
+    /** They can be made again, so they give way if other work needs the heap. */
+    private SoftReference<Vectors> kept = new SoftReference<>(null);
 
     public PatternSearch(LogStore store) {
         this(
@@ -68,17 +74,18 @@ public final class PatternSearch implements AutoCloseable {
                 () -> Encoders.load(store.settings().meaning().modelFolder()),
                 store.settings().meaning().vectorBytesMax(),
                 ENCODING,
- store.settings().index().searchTimeMax());
+                store.settings().index().searchTimeMax());
     }
 
     PatternSearch(
             Function<String, Stream<PatternSummary>> patterns,
             Supplier<Encoder> loader,
             long bytesMax,
-            Duration encoding, Duration timeMax) {
+            Duration encoding,
+            Duration timeMax) {
         this.patterns = patterns;
         this.loader = loader;
-        this.vectors = new Vectors(bytesMax);
+        this.bytesMax = bytesMax;
         this.encoding = encoding;
         this.timeMax = timeMax;
     }
@@ -98,6 +105,7 @@ public final class PatternSearch implements AutoCloseable {
         Encoder encoder = encoder();
         byte[] asked = encoder.encode(plain(question));
         Ranking ranking = new Ranking(new Question(question));
+        Vectors vectors = vectors();
         long round = vectors.nextRound();
         long nanosLeft = encoding.toNanos();
         long deadline = System.nanoTime() + timeMax.toNanos();
@@ -122,7 +130,7 @@ public final class PatternSearch implements AutoCloseable {
             vectors.keepUsedSince(project, round);
         }
         if (missing > 0 && isFilling.compareAndSet(false, true)) {
-            Thread.ofPlatform().daemon().name("synap-logs-vectors").start(() -> fill(project, encoder));
+            Thread.ofPlatform().daemon().name("synap-logs-vectors").start(() -> fill(project, encoder, vectors));
         }
         return new Result(ranking.matches(limit), encoder.name(), count, missing, timedOut);
     }
@@ -142,7 +150,7 @@ public final class PatternSearch implements AutoCloseable {
     }
 
     /** Makes the missing vectors of a project, as far as they fit. */
-    private void fill(String project, Encoder encoder) {
+    private void fill(String project, Encoder encoder, Vectors vectors) {
         try {
             for (Iterator<PatternSummary> all = searched(project); !isClosed && all.hasNext(); ) {
                 String text = textOf(all.next());
@@ -161,6 +169,15 @@ public final class PatternSearch implements AutoCloseable {
         } finally {
             isFilling.set(false);
         }
+    }
+
+    private synchronized Vectors vectors() {
+        Vectors present = kept.get();
+        if (present == null) {
+            present = new Vectors(bytesMax);
+            kept = new SoftReference<>(present);
+        }
+        return present;
     }
 
     private synchronized Encoder encoder() {

@@ -50,7 +50,10 @@ record Question(Criteria criteria, @Nullable List<PatternSearch.Match> patterns,
         }
         PatternSearch.Result found = finder.apply(text, most);
         List<String> ids = found.matches().stream().map(PatternSearch.Match::id).toList();
-        return new Question(Criteria.of(store, request.project(), arguments, mode.equals("both"), ids), found.matches(), found.timedOut());
+        return new Question(
+                Criteria.of(store, request.project(), arguments, mode.equals("both"), ids),
+                found.matches(),
+                found.timedOut());
     }
 
     /** Adds what every answer says about itself. */

@@ -7,6 +7,7 @@ import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.Reply;
 import io.synap.analysis.command.Request;
 import io.synap.analysis.command.Right;
+import io.synap.analysis.meaning.PatternSearch;
 import io.synap.analysis.records.RecordQuery;
 import io.synap.analysis.store.Catalogue;
 import io.synap.analysis.store.Json;
@@ -165,7 +166,7 @@ public final class SavedSearches {
         });
         Request search = with(request, query.deepCopy().put("project", request.project()));
         var _ = new Page(search);
-        var _ = Question.of(store, search, (text, most) -> List.of());
+        var _ = Question.of(store, search, (_, _) -> PatternSearch.Result.NONE);
         return query.deepCopy();
     }
 

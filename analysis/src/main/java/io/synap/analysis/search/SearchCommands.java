@@ -73,10 +73,7 @@ public final class SearchCommands {
     }
 
     private Question question(Request request) {
-        return Question.of(
-                store,
-                request,
-                (text, most) -> meaning.find(request.project(), text, most));
+        return Question.of(store, request, (text, most) -> meaning.find(request.project(), text, most));
     }
 
     private Search start(Criteria criteria) {

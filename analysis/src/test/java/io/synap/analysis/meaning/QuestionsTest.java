@@ -146,7 +146,8 @@ class QuestionsTest {
                 project -> PATTERNS.values().stream(),
                 () -> Encoders.load(modelFolder),
                 1 << 20,
-                Duration.ofHours(1), Duration.ofHours(1))) {
+                Duration.ofHours(1),
+                Duration.ofHours(1))) {
             assertThat(search.find("loghub", "any", 1).encoder().equals("built-in"))
                     .isEqualTo(modelFolder.isEmpty());
             var _ = ask(search, "tuning-questions.txt");
