@@ -29,8 +29,9 @@ record Position(String room, long first, long next, long holes, List<Mark> marks
         }
     }
 
+    /** Without the time of its creation, which moves with the wall clock. The marks tell rooms with the same epoch apart. */
     static String nameOf(RoomInfo room) {
-        return room.epoch() + "@" + room.created().toEpochMilli();
+        return Long.toString(room.epoch());
     }
 
     static long firstOf(RoomInfo room) {
