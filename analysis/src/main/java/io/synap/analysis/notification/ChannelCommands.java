@@ -190,7 +190,7 @@ final class ChannelCommands {
                 .put("type", channel.type());
         switch (channel.type()) {
             // Many services have their token in the path.
-            case Channel.WEBHOOK -> json.put("url", channel.url().replaceFirst("(?<=[^/])(/(?!/)|[?#]).*", "/***"));
+            case Channel.WEBHOOK -> json.put("url", channel.url().replaceFirst("^(\\w+://[^/?#]*)[/?#].*", "$1/***"));
             case Channel.EMAIL -> json.set("to", Json.MAPPER.valueToTree(channel.to()));
             default -> json.put("room", channel.room());
         }

@@ -33,6 +33,7 @@ final class AlertCommands {
             Parameter.texts("--group-by LABEL", "group_by", "One alert for each value; can be repeated."),
             Parameter.time("--window TIME", "window_ms", "Time over which the condition looks back."),
             Parameter.decimal("--threshold NUMBER", "threshold", "Number with which the value is compared."),
+            AnomalyCommands.SENSITIVITY,
             Parameter.text("--query LOGQL", "query", "Metric query."),
             Parameter.choice(
                     "--operator WORD", "operator", "gt, gte, lt, lte, eq or ne.", "gt", "gte", "lt", "lte", "eq", "ne"),

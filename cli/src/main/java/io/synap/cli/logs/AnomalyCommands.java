@@ -14,7 +14,7 @@ import java.util.Map;
 
 /** The commands that find anomalies and correlations, and that put logs on one timeline. Stateless. */
 final class AnomalyCommands {
-    private static final Parameter<String> SENSITIVITY = Parameter.choice(
+    static final Parameter<String> SENSITIVITY = Parameter.choice(
             "--sensitivity LEVEL", "sensitivity", "low, medium or high; high finds more.", "low", "medium", "high");
     private static final Parameter<List<String>> PROJECTS =
             Parameter.texts("--with PROJECT", "projects", "A further project; can be repeated.");

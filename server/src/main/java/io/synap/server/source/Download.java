@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** One GET for a part of a body, or one POST. Confined to one event loop after its start. */
@@ -80,8 +81,13 @@ final class Download {
         } else if (failure instanceof IllegalArgumentException) {
             result.completeExceptionally(new IOException("the answer is not valid HTTP"));
         } else {
-            result.completeExceptionally(failure);
+            result.completeExceptionally(reason(failure));
         }
+    }
+
+    /** Vert.x wraps a failed handshake in an exception that does not say why. */
+    static Throwable reason(Throwable failure) {
+        return failure.getCause() instanceof SSLException cause ? cause : failure;
     }
 
     private void receive(HttpClientResponse response) {

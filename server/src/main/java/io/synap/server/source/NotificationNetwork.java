@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import javax.net.ssl.SSLException;
 
 /** Calls webhooks and sends e-mail, on the event loop of the sources. Thread-safe. */
 public final class NotificationNetwork implements Outside {
@@ -79,14 +78,9 @@ public final class NotificationNetwork implements Outside {
             MailClient client = MailClient.create(vertx, smtp);
             var _ = result.whenComplete((sent, failure) -> client.close());
             client.sendMail(message)
-                    .onComplete(result::complete, failure -> result.completeExceptionally(reason(failure)));
+                    .onComplete(result::complete, failure -> result.completeExceptionally(Download.reason(failure)));
         });
         return result;
-    }
-
-    /** Vert.x wraps a failed handshake in an exception that does not say why. */
-    private static Throwable reason(Throwable failure) {
-        return failure.getCause() instanceof SSLException cause ? cause : failure;
     }
 
     /** It reads the files each time, so they can be replaced while the server runs. */

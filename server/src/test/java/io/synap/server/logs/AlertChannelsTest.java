@@ -13,10 +13,16 @@ import com.sun.net.httpserver.HttpServer;
 import io.synap.analysis.store.Json;
 import io.synap.client.room.RoomInfo;
 import io.synap.server.Eventually;
+import io.synap.server.tls.TestAuthority;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.net.PemKeyCertOptions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +31,8 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Webhooks to a receiver of the test, their queues, and what is refused. */
 class AlertChannelsTest {
@@ -100,6 +108,40 @@ class AlertChannelsTest {
     }
 
     @Test
+    void pathThatStartsWithTwoSlashesIsHidden() {
+        JsonNode channel = project.post("/channels", "{'id':'c','type':'webhook','url':'http://127.0.0.1:1//token'}")
+                .ok();
+
+        assertThat(channel.path("url").asText()).isEqualTo("http://127.0.0.1:1/***");
+    }
+
+    @Test
+    void certificateThatIsNotTrustedIsRefusedWithTheReason(@TempDir Path folder) throws Exception {
+        TestAuthority authority = new TestAuthority(folder);
+        authority.issue("hook", Duration.ofDays(1), "127.0.0.1");
+        PemKeyCertOptions key = new PemKeyCertOptions()
+                .setCertPath(authority.file("hook.crt").toString())
+                .setKeyPath(authority.file("hook.key").toString());
+        Vertx vertx = Vertx.vertx();
+        try {
+            int port = vertx.createHttpServer(
+                            new HttpServerOptions().setSsl(true).setKeyCertOptions(key))
+                    .requestHandler(request -> request.response().end())
+                    .listen(0, "127.0.0.1")
+                    .await()
+                    .actualPort();
+            project.post("/channels", "{'id':'c','type':'webhook','url':'https://127.0.0.1:" + port + "/'}")
+                    .ok();
+            project.post("/channels/c/test", "{}").ok();
+            Eventually.untilAskingRarely(() -> project.get("/channels/c").has("last_attempt_ms"));
+
+            assertThat(project.get("/channels/c").path("last_error").asText()).contains("certification path");
+        } finally {
+            vertx.close().await();
+        }
+    }
+
+    @Test
     void redirectIsRetriedWithTheSameIdBecomesADeadLetterAndIsRedriven() {
         status = 307;
         webhook();
@@ -126,18 +168,32 @@ class AlertChannelsTest {
         assertThat(project.get("/channels/hook").path("dead_letters").asInt()).isZero();
     }
 
-    @Test
-    void thousandRulesAndAHangingReceiverDelayNoOtherChannel() {
+    /** Each rule fires and is resolved, while the webhook does not answer. */
+    private void storm(int rules) {
         status = 0;
         webhook();
-        for (int i = 0; i < 1000; i++) {
+        for (int i = 0; i < rules; i++) {
             String rule = "{'id':'r" + i + "','type':'rate','threshold':0,'window_ms':1000,'channels':['hook','room']}";
             project.post("/rules", rule).ok();
         }
-        assertThat(project.post("/rules", "{'id':'r','type':'absence'}").code()).isEqualTo("LIMIT_REACHED");
         project.send("failed");
         project.pass(20);
+    }
 
+    @Test
+    void hangingReceiverDelaysNoOtherChannel() {
+        storm(3);
+
+        assertThat(project.notifications()).hasSize(6);
+        assertThat(project.get("/channels/hook").path("waiting").asInt()).isPositive();
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "synap.logs", matches = "all|measure")
+    void stormOfAThousandRulesStaysWithinTheLimits() {
+        storm(1000);
+
+        assertThat(project.post("/rules", "{'id':'r','type':'absence'}").code()).isEqualTo("LIMIT_REACHED");
         assertThat(project.notifications()).hasSize(2000);
         JsonNode hook = project.get("/channels/hook");
         assertThat(hook.path("waiting").asInt()).isEqualTo(1000);
