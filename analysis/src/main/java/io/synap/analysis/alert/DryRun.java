@@ -62,7 +62,7 @@ record DryRun(
         Origin atOnce = new Origin(
                 origin.project(), origin.id(), origin.name(), origin.severity(), origin.labels(), List.of(), 0, 0);
         List<Change> changes = Tracker.step(
-                        atOnce, List.of(), outcome.findings(), Silence.active(store, origin.project()), until)
+                        atOnce, List.of(), outcome.findings(), Silence.active(store, origin.project()), until, 0)
                 .changes();
         return new DryRun(
                 changes,

@@ -39,7 +39,6 @@ final class QueryCondition implements Condition {
     private final LogIndex index;
     private final String project;
     private final Trigger trigger;
-    private final LogQl query;
 
     /** Whether too few lines can make it hold. */
     private final boolean watchesLack;
@@ -54,12 +53,16 @@ final class QueryCondition implements Condition {
         this.index = index;
         this.project = project;
         this.trigger = trigger;
-        query = LogQl.parse(trigger.query());
-        boolean holdsWithoutLines = query.metrics(this::probe, Steps.at(PROBE_NANOS)).series().stream()
+        boolean holdsWithoutLines = query().metrics(this::probe, Steps.at(PROBE_NANOS)).series().stream()
                 .anyMatch(series -> holds(series.value(0)));
         watchesLack = holdsWithoutLines
                 || List.of("lt", "lte", "eq").contains(trigger.operator())
                 || QUOTED.matcher(trigger.query()).replaceAll("").contains("<");
+    }
+
+    /** It is not kept, because its regular expressions can take megabytes, and a server has thousands of rules. */
+    private LogQl query() {
+        return LogQl.parse(trigger.query());
     }
 
     private boolean probe(Lines.Scan scan, Lines.Order order, Predicate<Line> reader) {
@@ -88,8 +91,8 @@ final class QueryCondition implements Condition {
         long end = moment.millis() - trigger.delayMs();
         IndexedLines lines = new IndexedLines(store, index, project, TIME_MAX);
         long start = System.nanoTime();
-        MetricResult result = query.metrics(
-                lines, steps(end, watchesLack || hasTimedOut ? 0 : moment.millis() - moment.lastMillis()));
+        MetricResult result = query().metrics(
+                        lines, steps(end, watchesLack || hasTimedOut ? 0 : moment.millis() - moment.lastMillis()));
         hasTimedOut = System.nanoTime() - start > TIME_MAX.toNanos();
         if (result.isPartial()) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, String.join(" ", lines.warnings()));

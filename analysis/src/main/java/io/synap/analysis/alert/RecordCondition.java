@@ -49,8 +49,8 @@ final class RecordCondition implements Condition {
     private final Predicate<Found> filter;
     private final List<String> groupBy;
     private final long stepMillis;
-    private final long sinceMillis;
     private final Map<Map<String, String>, Group> groups = new LinkedHashMap<>();
+    private long sinceMillis;
 
     RecordCondition(Trigger trigger, long sinceMillis, List<Group> stored) {
         this.trigger = trigger;
@@ -67,24 +67,30 @@ final class RecordCondition implements Condition {
         return List.copyOf(groups.values());
     }
 
+    /** Moves its times out of the future, where they are after the clock was set back. */
+    void limitTo(long now) {
+        sinceMillis = Math.min(sinceMillis, now);
+        groups.values().forEach(group -> group.lastMs = Math.min(group.lastMs, now));
+    }
+
     void add(RecordFeed.Event event, PatternIds patterns, int groupsMax) {
         for (Found record : trigger.isForUnseen() ? event.firstOfPatterns() : event.records()) {
             if (filter.test(record)
                     && (trigger.patternId().isEmpty() || patterns.areSame(record.patternId(), trigger.patternId()))) {
-                add(record, groupOf(record, groupsMax));
+                add(record, event.millis(), groupOf(record, groupsMax));
             }
         }
     }
 
-    private void add(Found record, Group group) {
-        if (group.lastMs != record.receivedMillis()) {
+    private void add(Found record, long millis, Group group) {
+        if (group.lastMs != millis) {
             group.example = Finding.line(record.entry().body());
         }
-        int age = age(group, record.receivedMillis());
+        int age = age(group, millis);
         System.arraycopy(group.counts, 0, group.counts, age, group.counts.length - age);
         Arrays.fill(group.counts, 0, age, 0);
         group.counts[0]++;
-        group.lastMs = Math.max(group.lastMs, record.receivedMillis());
+        group.lastMs = Math.max(group.lastMs, millis);
         group.peak = Math.max(group.peak, count(group, group.lastMs));
     }
 

@@ -15,6 +15,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,13 +23,19 @@ import org.slf4j.LoggerFactory;
 final class RecordFeed {
     private static final Logger LOG = LoggerFactory.getLogger(RecordFeed.class);
 
-    /** @param firstOfPatterns those of the records with which a pattern has started */
-    record Event(long offset, List<Found> records, List<Found> firstOfPatterns) {}
+    /**
+     * @param millis its receipt, but not in the future: stream ids stand still after the clock was set back
+     * @param firstOfPatterns those of the records with which a pattern has started
+     */
+    record Event(long offset, long millis, List<Found> records, List<Found> firstOfPatterns) {}
 
     private final LogStore store;
     private final ProjectRooms rooms;
     private final boolean isRefusing;
-    private final boolean hasBacklog;
+
+    /** The stream id of the oldest input; null if there is none. */
+    private final @Nullable String waitingId;
+
     private final RoomInfo records;
     private long untilMillis;
 
@@ -40,7 +47,8 @@ final class RecordFeed {
         List<RoomEvent<byte[]>> waiting = rooms.rooms()
                 .read(rooms.input(), ReadOptions.from(From.first()).limit(1))
                 .events();
-        hasBacklog = !waiting.isEmpty();
+        boolean hasBacklog = !waiting.isEmpty();
+        waitingId = hasBacklog ? waiting.getFirst().streamId() : null;
         untilMillis = hasBacklog ? Math.min(now, ProjectRooms.receivedMillis(waiting.getFirst())) : now;
         isRefusing = hasBacklog && rooms.backlog().bytes() >= store.settings().backlogBytesMax() / 2;
         records = rooms.rooms().info(rooms.records());
@@ -71,20 +79,22 @@ final class RecordFeed {
         Iterator<RoomEvent<byte[]>> events = rooms.events(rooms.records(), from).iterator();
         for (boolean isFirst = true; events.hasNext(); isFirst = false) {
             RoomEvent<byte[]> event = events.next();
-            long received = ProjectRooms.receivedMillis(event);
-            if (event.offset() >= endOffset() || (hasBacklog && received >= untilMillis)) {
+            long received =
+                    Math.min(ProjectRooms.receivedMillis(event), store.clock().millis());
+            if (event.offset() >= endOffset()
+                    || (waitingId != null && !ProjectRooms.isBefore(event.streamId(), waitingId))) {
                 break;
             }
             if (!isFirst && !progress.goesOn(0)) {
                 untilMillis = Math.min(untilMillis, received);
                 return false;
             }
-            reader.accept(decode(all, event));
+            reader.accept(decode(all, event, received));
         }
         return true;
     }
 
-    private static Event decode(RecordQuery all, RoomEvent<byte[]> event) {
+    private static Event decode(RecordQuery all, RoomEvent<byte[]> event, long millis) {
         try {
             List<Found> found = all.matching(event).stream()
                     .filter(each -> !each.entry().continuation())
@@ -92,11 +102,12 @@ final class RecordFeed {
             Set<Integer> first = LogRecord.firstOfPatterns(event);
             return new Event(
                     event.offset(),
+                    millis,
                     found,
                     found.stream().filter(each -> first.contains(each.index())).toList());
         } catch (RuntimeException unreadable) {
             LOG.warn("alert rules skip the event {}, because it cannot be read: {}", event.id(), unreadable.toString());
-            return new Event(event.offset(), List.of(), List.of());
+            return new Event(event.offset(), millis, List.of(), List.of());
         }
     }
 }

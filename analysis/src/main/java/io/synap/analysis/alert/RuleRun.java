@@ -23,6 +23,9 @@ final class RuleRun {
     /** A restart reads the records of at most this time again. */
     private static final long STORE_MILLIS = 60_000;
 
+    /** A rule that waits longer for its lines says so. */
+    private static final long WAIT_MILLIS_MAX = 60_000;
+
     private final LogStore store;
     private final Channels channels;
     private final String room;
@@ -126,6 +129,9 @@ final class RuleRun {
     void evaluate(long untilMillis, long awakeMillis, int groupsMax, List<Silence> silences) {
         long now = store.clock().millis();
         dueMillis = condition == null ? Long.MAX_VALUE : now + intervalMillis;
+        if (condition instanceof RecordCondition counts) {
+            counts.limitTo(now);
+        }
         RuleState.Status before = status;
         Condition.Moment moment = new Condition.Moment(
                 untilMillis,
@@ -141,6 +147,9 @@ final class RuleRun {
         } catch (RuntimeException failed) {
             error = Finding.line(Objects.requireNonNullElse(failed.getMessage(), failed.toString()));
         }
+        if (outcome.isEmpty() && error.isEmpty() && now - moment.lastMillis() > intervalMillis + WAIT_MILLIS_MAX) {
+            error = "the rule is not evaluated, because the worker or the index is behind";
+        }
         AlertCounters counters = store.counters().alerts;
         (error.isEmpty() ? counters.evaluations : counters.failedEvaluations).increment();
         if (outcome.isEmpty()) {
@@ -148,7 +157,9 @@ final class RuleRun {
             return;
         }
         long omitted = outcome.get().omitted();
-        Tracker.Step step = Tracker.step(origin, before.alerts(), outcome.get().findings(), silences, untilMillis);
+        List<Tracker.Alert> alerts =
+                before.alerts().stream().map(alert -> alert.limitedTo(now)).toList();
+        Tracker.Step step = Tracker.step(origin, alerts, outcome.get().findings(), silences, untilMillis, groupsMax);
         status = new RuleState.Status(step.alerts(), now, untilMillis, error, omitted);
         if (!step.changes().isEmpty()) {
             Report report = Report.of(now, origin, step.changes(), omitted);

@@ -6,16 +6,10 @@ import io.synap.analysis.pattern.Activity;
 import io.synap.analysis.pattern.KnownPatterns;
 import io.synap.analysis.pattern.PatternSummary;
 import io.synap.analysis.pattern.StoredPatterns;
-import io.synap.analysis.records.RecordQuery;
-import io.synap.analysis.records.Selection;
-import io.synap.analysis.store.Json;
 import io.synap.analysis.store.LogStore;
 import io.synap.analysis.store.ProjectRooms;
-import io.synap.client.room.From;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.ZoneOffset;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,7 +21,7 @@ import java.util.stream.Stream;
 
 /**
  * The new patterns, changes of frequency and silences of the last minutes. It reads the counts that are stored with the patterns,
- * and records only for the examples of its findings. The baseline is the last two hours, minute by minute; what also happened a day
+ * and no record. The baseline is the last two hours, minute by minute; what also happened a day
  * earlier is no finding. Confined to one thread, which may wait.
  */
 public final class RecentAnomalies {
@@ -39,7 +33,6 @@ public final class RecentAnomalies {
 
     private static final int FINDINGS_MAX = 100;
     private static final int PATTERNS_MAX = 1000;
-    private static final Duration EXAMPLES_TIME_MAX = Duration.ofSeconds(1);
 
     private final long nowMillis;
     private final long fromMillis;
@@ -69,11 +62,7 @@ public final class RecentAnomalies {
         new StoredPatterns(rooms)
                 .activeSince(recent.nowMillis - HISTORY_MILLIS - Windows.DAY_MILLIS)
                 .forEach(recent::add);
-        List<Finding> found = new ArrayList<>(recent.findings());
-        if (!found.isEmpty()) {
-            addExamples(found, rooms, new RecordQuery(store, project, Json.MAPPER.createObjectNode()));
-        }
-        return found;
+        return recent.findings();
     }
 
     void add(Activity activity) {
@@ -184,22 +173,5 @@ public final class RecentAnomalies {
         return finding.observed() > finding.expected()
                 ? perMinute * 2 >= finding.observed()
                 : perMinute <= finding.observed() * 2;
-    }
-
-    private static void addExamples(List<Finding> found, ProjectRooms rooms, RecordQuery all) {
-        long from = found.stream().mapToLong(RecentAnomalies::exampleFrom).min().orElseThrow();
-        Selection.Progress time = Selection.Progress.within(EXAMPLES_TIME_MAX);
-        rooms.events(rooms.records(), From.time(Instant.ofEpochMilli(from)))
-                .takeWhile(event -> time.goesOn(0) && found.stream().anyMatch(each -> each.recordId() == null))
-                .flatMap(event -> all.matching(event).stream())
-                .forEach(record -> found.replaceAll(each -> each.recordId() == null
-                                && record.patternId().equals(each.patternId())
-                                && record.timeMillis() >= exampleFrom(each)
-                        ? each.with(record.id(), null, List.of())
-                        : each));
-    }
-
-    private static long exampleFrom(Finding finding) {
-        return finding.fromMs() - (finding.kind() == Kind.SILENCE ? MINUTE_MILLIS : 0);
     }
 }

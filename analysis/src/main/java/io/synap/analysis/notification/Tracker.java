@@ -16,9 +16,6 @@ public final class Tracker {
     private static final String SILENCE = "silence";
     private static final String COOLDOWN = "cooldown";
 
-    /** Resolved alerts that are kept for their cooldown, the latest first. */
-    private static final int COOLING_MAX = 200;
-
     /**
      * The state of a group.
      *
@@ -31,6 +28,11 @@ public final class Tracker {
             long startedMs,
             @Nullable String suppressed,
             long notifiedMs) {
+        /** Without times in the future, where they are after the clock was set back. */
+        public Alert limitedTo(long now) {
+            return new Alert(status, finding, Math.min(startedMs, now), suppressed, Math.min(notifiedMs, now));
+        }
+
         Change change(String to) {
             return new Change(
                     to, finding.labels(), finding.value(), finding.summary(), finding.example(), startedMs, suppressed);
@@ -48,9 +50,15 @@ public final class Tracker {
      *
      * @param findings all groups for which the condition holds at this time
      * @param silences those in force
+     * @param coolingMax how many resolved alerts are kept for their cooldown, the latest first
      */
     public static Step step(
-            Origin origin, List<Alert> before, List<Finding> findings, List<Silence> silences, long millis) {
+            Origin origin,
+            List<Alert> before,
+            List<Finding> findings,
+            List<Silence> silences,
+            long millis,
+            int coolingMax) {
         Map<Map<String, String>, Alert> ended = new LinkedHashMap<>();
         before.forEach(alert -> ended.put(alert.finding().labels(), alert));
         List<Alert> alerts = new ArrayList<>();
@@ -72,7 +80,7 @@ public final class Tracker {
         ended.values().stream()
                 .filter(alert -> isCooling(origin, alert, millis))
                 .sorted(Comparator.comparingLong(Alert::notifiedMs).reversed())
-                .limit(COOLING_MAX)
+                .limit(coolingMax)
                 .forEach(alert -> alerts.add(new Alert(
                         RESOLVED,
                         new Finding(alert.finding().labels(), 0, "", ""),

@@ -143,6 +143,16 @@ public final class ProjectRooms {
         return Long.parseLong(event.streamId(), 0, event.streamId().indexOf('-'), 10);
     }
 
+    public static boolean isBefore(String streamId, String other) {
+        int byTime = Long.compare(part(streamId, 0), part(other, 0));
+        return byTime == 0 ? part(streamId, 1) < part(other, 1) : byTime < 0;
+    }
+
+    /** The time (0) or the sequence number (1) of a stream id. */
+    public static long part(String streamId, int index) {
+        return Long.parseLong(streamId.split("-", -1)[index]);
+    }
+
     /**
      * Appends events to the input, all or none, and returns the offset of the last one.
      *

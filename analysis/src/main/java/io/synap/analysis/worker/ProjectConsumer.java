@@ -236,7 +236,7 @@ final class ProjectConsumer {
         NewEvent<byte[]> event = NewEvent.of(LogRecord.encode(records))
                 .type(LogRecord.TYPE)
                 .source(batch.source())
-                .field(LogRecord.TIMES, LogRecord.timesOf(records, part(streamId, 0)))
+                .field(LogRecord.TIMES, LogRecord.timesOf(records, ProjectRooms.part(streamId, 0)))
                 .streamId(streamId);
         // An earlier consumer has appended them if the id is too small.
         ProjectRooms.unless(
@@ -275,7 +275,7 @@ final class ProjectConsumer {
         Source known = sources.get(source);
         From first = known == null ? From.first() : From.streamId(known.state().firstMillis() + "-0");
         rooms.events(rooms.records(), first)
-                .takeWhile(event -> isBefore(event.streamId(), beforeId))
+                .takeWhile(event -> ProjectRooms.isBefore(event.streamId(), beforeId))
                 .filter(event -> Batch.sourceOf(event).equals(source))
                 .forEach(event -> ProjectRooms.unless(
                         ErrorCode.EVENT_NOT_FOUND, () -> rooms.rooms().remove(rooms.records(), event.offset())));
@@ -312,7 +312,7 @@ final class ProjectConsumer {
         EventPage<byte[]> page = read(rooms.records(), remineOffset);
         boolean hasMore = page.more();
         for (RoomEvent<byte[]> event : page.events()) {
-            if (!isBefore(event.streamId(), remineEnd)) {
+            if (!ProjectRooms.isBefore(event.streamId(), remineEnd)) {
                 hasMore = false;
                 break;
             }
@@ -345,15 +345,6 @@ final class ProjectConsumer {
         LOG.warn("the event {} is skipped, because it cannot be read: {}", event.id(), reason.toString());
         total.count(Problem.FAILED, 1);
         counters.problem(Problem.FAILED, 1);
-    }
-
-    private static boolean isBefore(String streamId, String other) {
-        int byTime = Long.compare(part(streamId, 0), part(other, 0));
-        return byTime == 0 ? part(streamId, 1) < part(other, 1) : byTime < 0;
-    }
-
-    private static long part(String streamId, int index) {
-        return Long.parseLong(streamId.split("-", -1)[index]);
     }
 
     private void commitIfFull(int nextLines) {
@@ -400,7 +391,7 @@ final class ProjectConsumer {
         counters.evictedPatterns.add(changes.evicted());
         if (!processedId.isEmpty()) {
             // By id, because the offsets of a project that was created again start at 0.
-            String next = part(processedId, 0) + "-" + (part(processedId, 1) + 1);
+            String next = ProjectRooms.part(processedId, 0) + "-" + (ProjectRooms.part(processedId, 1) + 1);
             var _ = rooms.rooms().trim(rooms.input(), new Trim.BeforeStreamId(next));
         }
     }

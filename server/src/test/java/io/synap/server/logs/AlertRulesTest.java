@@ -192,6 +192,63 @@ class AlertRulesTest {
     }
 
     @Test
+    void ruleThatCannotBeEvaluatedSaysSo() {
+        project.rule("'type':'anomaly'");
+        AlertProject.analysis().stop();
+        try {
+            AlertProject.analysis().alerts().start();
+            SERVER.post("/api/v1/projects/" + project.id + "/logs", "alive").ok();
+            project.pass(30);
+            assertThat(project.get("/rules/r").path("state").asText()).isEqualTo("ok");
+            project.pass(60);
+            assertThat(project.get("/rules/r").path("last_error").asText()).contains("is behind");
+        } finally {
+            AlertProject.analysis().start();
+        }
+        project.send("alive");
+        project.pass(10);
+        assertThat(project.get("/rules/r").path("state").asText()).isEqualTo("ok");
+    }
+
+    @Test
+    void rateAndCooldownGoOnAfterTheClockWasSetBack() {
+        CLOCK.advance(Duration.ofHours(1));
+        project.rule(ERRORS + ",'cooldown_ms':30000");
+        project.send(error("a"));
+        project.pass(10);
+        CLOCK.advance(Duration.ofHours(-1));
+        project.pass(50);
+        assertThat(project.told()).containsExactly("firing", "resolved");
+
+        project.send(error("a"));
+        project.pass(50);
+        assertThat(project.told()).containsExactly("firing", "resolved", "firing", "resolved");
+    }
+
+    @Test
+    void absenceFiresAfterTheClockWasSetBack() {
+        CLOCK.advance(Duration.ofHours(1));
+        project.rule("'type':'absence','window_ms':20000");
+        project.send("alive");
+        project.pass(10);
+        CLOCK.advance(Duration.ofHours(-1));
+        project.pass(40);
+
+        assertThat(project.told()).containsExactly("firing");
+    }
+
+    @Test
+    void queryFiresAfterTheClockWasStepped() {
+        project.send(error("a"));
+        new Searches(SERVER, project.id).await(1);
+        CLOCK.advance(Duration.ofMinutes(10));
+        assertThat(SERVER.index().lag(project.id).millis()).isZero();
+
+        project.rule("'type':'query','threshold':0,'query':'sum(count_over_time(" + ALL + "[1h]))'");
+        assertThat(project.told()).containsExactly("firing");
+    }
+
+    @Test
     void lateLineCountsWhenItArrives() {
         project.rule(ERRORS);
         project.send("2029-12-30 10:00:00 ERROR the payment has failed");

@@ -92,10 +92,7 @@ class AnomalyRoutesTest {
         assertThat(found)
                 .filteredOn(each -> each.kind() == Finding.Kind.NEW_PATTERN)
                 .singleElement()
-                .satisfies(each -> {
-                    assertThat(each.template()).contains("disk");
-                    assertThat(each.recordId()).isNotNull();
-                });
+                .satisfies(each -> assertThat(each.template()).contains("disk"));
     }
 
     /** The second log fails 2 s after the first one warns, by a clock that is 30 s behind. Returns the id of the first file. */
