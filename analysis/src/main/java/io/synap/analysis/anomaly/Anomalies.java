@@ -103,10 +103,6 @@ public final class Anomalies {
         }
     }
 
-    public Result result() {
-        return result(share -> true);
-    }
-
     /** @param progress can end the comparison of counts; the result then names that as a limit */
     public Result result(Progress progress) {
         if (records == 0) {

@@ -64,7 +64,7 @@ final class Counts {
             pattern.cells = summary != null && summary.count() < Rates.RECORDS_MIN ? null : pattern.cells;
             patterns.put(pattern.id, pattern);
         }
-        Level level = Levels.of(record);
+        Level level = record.entry().level();
         add(source, record, level);
         add(pattern, record, level);
         if (pattern != null && pattern.source != source) {

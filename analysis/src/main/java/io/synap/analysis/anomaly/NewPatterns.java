@@ -63,6 +63,7 @@ final class NewPatterns {
                     && pattern.all.count * passed < LATE_PAUSES * (records - passed);
             if ((double) passed >= learnt
                     && !isRare
+                    && pattern.all.firstMillis >= options.fromMillis()
                     && interval >= threshold
                     && seenMillis >= pattern.all.firstMillis) {
                 found.add(finding(pattern, firstRun(pattern, widthMillis), passed, interval, options.sensitivity()));

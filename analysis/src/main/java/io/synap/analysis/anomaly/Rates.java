@@ -23,6 +23,9 @@ final class Rates {
     /** A silence is so many times longer than the usual pauses. */
     private static final double PAUSE_FACTOR = 3;
 
+    /** A pause that is so many times longer is no chance, however much the load varies. */
+    private static final double FAR_FACTOR = 6;
+
     private final Windows windows;
     private final Sensitivity sensitivity;
     private final Set<String> limits;
@@ -167,6 +170,15 @@ final class Rates {
                 : ofSources.computeIfAbsent(series.source, source -> counts(windows.cells(source.cells)));
     }
 
+    /** The third longest one, and at least half a window. */
+    private double longPauseMillis(Cell[] cells, int[] active) {
+        long[] pauses = IntStream.range(1, active.length)
+                .mapToLong(i -> cells[active[i]].firstMillis - cells[active[i - 1]].lastMillis)
+                .sorted()
+                .toArray();
+        return Math.max((double) pauses[pauses.length - 3], (double) windows.widthMillis() / 2);
+    }
+
     private void silences(Series series, Cell[] cells, Baseline baseline, List<Finding> found) {
         int[] active = IntStream.range(0, cells.length)
                 .filter(window -> cells[window].count > 0)
@@ -189,10 +201,13 @@ final class Rates {
         Arrays.sort(sorted);
         // The longest pauses can be silences themselves.
         double pause = sorted[sorted.length - (active.length < 50 ? 2 : 3)];
-        double threshold = Math.max(deviations * deviations * 0.75 * baseline.clump(), PAUSE_FACTOR * pause);
+        double farMillis = FAR_FACTOR * longPauseMillis(cells, active);
         for (int i = WINDOWS_MIN - 1; i < active.length; i++) {
             Cell before = cells[active[i]];
             long end = i + 1 < active.length ? cells[active[i + 1]].firstMillis : windows.endMillis();
+            // The clump is a guess from the variation of the load. The pauses themselves know better.
+            double clump = (double) (end - before.lastMillis) >= farMillis ? 1 : baseline.clump();
+            double threshold = Math.max(deviations * deviations * 0.75 * clump, PAUSE_FACTOR * pause);
             if (missed[i] >= threshold && isMissed(series, i + 1 == active.length, active, cells.length)) {
                 found.add(series.finding(
                         Kind.SILENCE,

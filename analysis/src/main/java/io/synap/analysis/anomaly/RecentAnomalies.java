@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -30,6 +31,9 @@ public final class RecentAnomalies {
     private static final long HISTORY_MILLIS = 2 * HOUR_MILLIS;
     /** Until the records cover this time, every pattern is new. */
     private static final long LEARNING_MILLIS = 10 * MINUTE_MILLIS;
+
+    /** A shipper can be so far behind. */
+    private static final long LATE_MILLIS = 3 * MINUTE_MILLIS;
 
     private static final int FINDINGS_MAX = 100;
     private static final int PATTERNS_MAX = 1000;
@@ -119,15 +123,32 @@ public final class RecentAnomalies {
                         .filter(each -> each.toMs() > fromMillis && !wasSoYesterday(each))
                         .filter(each ->
                                 fresh.stream().noneMatch(other -> Objects.equals(other.patternId(), each.patternId())));
-        return Stream.concat(fresh.stream(), changes)
+        return Stream.of(fresh.stream(), changes, silencesOfAll(counts, windows))
+                .flatMap(each -> each)
                 .sorted(Anomalies.ORDER)
                 .limit(FINDINGS_MAX)
                 .toList();
     }
 
+    /** While the whole project is silent, none of its patterns is missed. The stored counts do not tell the sources. */
+    private Stream<Finding> silencesOfAll(Counts ofPatterns, Windows windows) {
+        Series project = new Series("", null);
+        project.cells = ofPatterns.total;
+        for (Series each : ofPatterns.patterns.values()) {
+            project.all.addAll(each.all);
+            project.level = each.level.compareTo(project.level) > 0 ? each.level : project.level;
+        }
+        Counts counts = new Counts(new KnownPatterns(Map.of(), Map.of()), new HashSet<>());
+        counts.sources.put(project.id, project);
+        return new Rates(counts, windows, sensitivity, new HashSet<>())
+                .findings(List.of(), share -> true).stream()
+                        .filter(each -> each.kind() == Kind.SILENCE && each.toMs() > fromMillis)
+                        .filter(each -> each.toMs() - each.fromMs() >= LATE_MILLIS && !wasSoYesterday(each));
+    }
+
     private static Series series(PatternSummary pattern) {
         Series series = new Series(pattern.id(), pattern.template());
-        series.level = Levels.of(Level.of(pattern.severity()), pattern.template());
+        series.level = Level.of(pattern.severity());
         return series;
     }
 
@@ -157,14 +178,17 @@ public final class RecentAnomalies {
         return Objects.requireNonNullElse(pattern.firstSeenMs(), 0L);
     }
 
-    /** Whether the pattern had about the same rate in the hour after this time a day earlier. */
+    /** Whether the pattern, or else the project, had about the same rate in the hour after this time a day earlier. */
     private boolean wasSoYesterday(Finding finding) {
-        Activity activity = active.get(finding.patternId());
+        List<Activity> patterns = finding.patternId() == null
+                ? List.copyOf(active.values())
+                : Optional.ofNullable(active.get(finding.patternId())).stream().toList();
         long hour = Math.ceilDiv(finding.fromMs() - Windows.DAY_MILLIS - 5 * MINUTE_MILLIS, HOUR_MILLIS) * HOUR_MILLIS;
-        if (activity == null || first(activity.pattern()) > hour || finding.kind() == Kind.MIX) {
+        if (patterns.stream().allMatch(each -> first(each.pattern()) > hour) || finding.kind() == Kind.MIX) {
             return false;
         }
-        double perMinute = activity.spans().stream()
+        double perMinute = patterns.stream()
+                        .flatMap(each -> each.spans().stream())
                         .filter(each -> each.widthMillis() <= HOUR_MILLIS
                                 && Math.floorDiv(each.startMillis(), HOUR_MILLIS) * HOUR_MILLIS == hour)
                         .mapToDouble(each -> (double) each.count())

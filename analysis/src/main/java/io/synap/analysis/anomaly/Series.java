@@ -7,13 +7,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The records of one pattern or one source over time. Confined to one thread. */
+/** The records of one pattern, one source or a whole project over time. Confined to one thread. */
 final class Series {
     /** The numbers of a finding. */
     record Measure(double score, double observed, double expected, double threshold) {}
 
+    /** Empty for a project. */
     final String id;
-    /** Null for a source. */
+
+    /** Null unless it is a pattern. */
     final @Nullable String template;
 
     final Cell all = new Cell();
@@ -44,7 +46,7 @@ final class Series {
     }
 
     String noun() {
-        return isPattern() ? "pattern" : "source";
+        return isPattern() ? "pattern" : id.isEmpty() ? "project" : "source";
     }
 
     Finding finding(Kind kind, long fromMillis, long toMillis, Measure measure, Cell example, String explanation) {
@@ -62,7 +64,7 @@ final class Series {
                 level.text(),
                 isPattern() ? id : null,
                 template,
-                origin == null ? null : origin.id,
+                origin == null || origin.id.isEmpty() ? null : origin.id,
                 null,
                 List.of());
     }

@@ -1,6 +1,5 @@
 package io.synap.analysis.correlation;
 
-import io.synap.analysis.anomaly.Levels;
 import io.synap.analysis.parse.Level;
 import io.synap.analysis.records.RecordQuery.Found;
 import io.synap.analysis.records.Selection.Progress;
@@ -88,7 +87,7 @@ final class Clocks {
         if (clock.firsts.size() < PATTERNS_MAX || clock.firsts.containsKey(record.patternId())) {
             clock.firsts.merge(record.patternId(), millis, Math::min);
         }
-        if (Levels.of(record).compareTo(Level.WARN) >= 0) {
+        if (record.entry().level().compareTo(Level.WARN) >= 0) {
             add(clock.problems, millis);
         }
     }

@@ -1,6 +1,5 @@
 package io.synap.analysis.correlation;
 
-import io.synap.analysis.anomaly.Levels;
 import io.synap.analysis.anomaly.Sensitivity;
 import io.synap.analysis.anomaly.Words;
 import io.synap.analysis.correlation.Correlation.Party;
@@ -118,7 +117,7 @@ public final class Correlations {
             return;
         }
         tally.source = tally.records++ == 0 || record.source().equals(tally.source) ? record.source() : null;
-        Level level = Levels.of(record);
+        Level level = record.entry().level();
         tally.level = level.compareTo(tally.level) > 0 ? level : tally.level;
         places += tally.moments.add(record.timeMillis());
         while (places > PLACES_MAX) {
@@ -158,10 +157,6 @@ public final class Correlations {
         tallies.put(key, tally);
         places += tally.moments.places();
         return tally;
-    }
-
-    public Result result() {
-        return result(share -> true);
     }
 
     /** @param progress can end the comparison; the result then names that as a limit */

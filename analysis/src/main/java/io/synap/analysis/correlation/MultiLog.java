@@ -1,6 +1,5 @@
 package io.synap.analysis.correlation;
 
-import io.synap.analysis.anomaly.Levels;
 import io.synap.analysis.anomaly.Words;
 import io.synap.analysis.correlation.Clocks.Clock;
 import io.synap.analysis.correlation.Clocks.Origin;
@@ -127,7 +126,7 @@ final class MultiLog {
         }
         long millis = record.timeMillis() - shift(lane.clock);
         int bucket = (int) ((millis - startMillis) / bucketMillis);
-        Level level = Levels.of(record);
+        Level level = record.entry().level();
         lane.all[bucket]++;
         lane.errors[bucket] += level.compareTo(Level.ERROR) >= 0 ? 1 : 0;
         candidates.merge(

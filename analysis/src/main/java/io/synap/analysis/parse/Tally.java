@@ -193,19 +193,33 @@ final class Tally {
         if (isEvident) {
             // A number of seconds since 1970 can be in a message too.
             boolean isSentence = accepted == 0 && columns[0].of(Kind.WORD) * 2 > lines && !varies(index);
-            return !isTime || index == accepted || !(isSentence || hasLevel || isMost(columns[0].of(Kind.TIME)));
+            return !isTime
+                    || index == accepted
+                    || !(isSentence
+                            || hasLevel
+                            || (isMost(columns[0].of(Kind.TIME)) && !precedesLevel(index, accepted)));
         }
         if (index == 0 && (isTag || isMost(column.of(Kind.LEVEL)))) {
             return varies(0) || isMost(columns[1].of(Kind.TIME));
         }
-        boolean followsNames = true;
-        for (int i = accepted; i < index; i++) {
-            followsNames &= isMost(columns[i].of(Kind.NAME) + columns[i].of(Kind.NUMBER));
-        }
         if (isTag || isMost(column.of(Kind.LEVEL))) {
             return index == accepted || varies(index);
         }
-        return followsNames || varies(accepted) || (isTime && index == 1 && lines >= ENOUGH_LINES);
+        return followsNames(index, accepted) || varies(accepted) || (isTime && index == 1 && lines >= ENOUGH_LINES);
+    }
+
+    private boolean followsNames(int index, int accepted) {
+        return Arrays.stream(columns, accepted, index)
+                .allMatch(column -> isMost(column.of(Kind.NAME) + column.of(Kind.NUMBER)));
+    }
+
+    /** Whether a column stands between names and an evident level. Then the message has not started yet. */
+    private boolean precedesLevel(int index, int accepted) {
+        return followsNames(index, accepted)
+                && Arrays.stream(columns)
+                        .skip(index + 1L)
+                        .limit(WORDS_MAX + 1L)
+                        .anyMatch(column -> isMost(column.of(Kind.LEVEL)) && isMost(column.evident));
     }
 
     /** The lines of one statement have the same words, and so have the first few lines of many logs. */

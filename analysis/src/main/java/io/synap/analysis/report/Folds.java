@@ -10,7 +10,9 @@ import io.synap.analysis.parse.Chars;
 import io.synap.analysis.pattern.KnownPatterns;
 import io.synap.analysis.pattern.PatternSummary;
 import io.synap.analysis.records.RecordQuery.Found;
+import io.synap.analysis.records.Selection.Progress;
 import io.synap.analysis.store.LogStore;
+import java.time.Duration;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,6 +29,7 @@ final class Folds {
     private static final int TOP_PATTERNS = 25;
 
     private static final int TOP_FINDINGS = 20;
+    private static final Duration COMPARING_MAX = Duration.ofMinutes(1);
 
     private final KnownPatterns known;
     private final Classifier classifier;
@@ -64,8 +67,8 @@ final class Folds {
     Calculation.Result result(double completion, @Nullable String partial) {
         List<Tally.Counted> patterns = tally.patterns(known);
         Bottlenecks.Result durations = bottlenecks.result(Integer.MAX_VALUE);
-        Anomalies.Result unusual = anomalies.result();
-        Correlations.Result linked = correlations.result();
+        Anomalies.Result unusual = anomalies.result(Progress.within(COMPARING_MAX));
+        Correlations.Result linked = correlations.result(Progress.within(COMPARING_MAX));
         List<String> limits = new ArrayList<>(omissions(durations));
         limits.addAll(unusual.limitsReached());
         limits.addAll(linked.limitsReached());

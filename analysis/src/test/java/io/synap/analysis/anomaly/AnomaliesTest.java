@@ -24,11 +24,26 @@ class AnomaliesTest {
     private static Anomalies.Result result(MadeLog log, Anomalies.Options options) {
         Anomalies anomalies = new Anomalies(MadeLog.UNKNOWN, options);
         log.records.forEach(anomalies::add);
-        return anomalies.result();
+        return anomalies.result(share -> true);
     }
 
     private List<Finding> findings() {
         return result(log, Anomalies.Options.DEFAULT).findings();
+    }
+
+    private List<Finding> findings(long from, long to) {
+        Anomalies.Options range = new Anomalies.Options(
+                Sensitivity.MEDIUM,
+                Anomalies.Options.DEFAULT.kinds(),
+                0,
+                "",
+                ZoneOffset.UTC,
+                START + from,
+                START + to,
+                10);
+        Anomalies anomalies = new Anomalies(MadeLog.UNKNOWN, range);
+        log.records.stream().filter(each -> each.timeMillis() < START + to).forEach(anomalies::add);
+        return anomalies.result(share -> true).findings();
     }
 
     private Finding theOnly(Kind kind, long millis) {
@@ -124,6 +139,14 @@ class AnomaliesTest {
         Found first = log.usual(6 * HOUR, 500, time -> 1).add(5 * HOUR, "failed to open");
 
         assertThat(theOnly(Kind.NEW_PATTERN, 5 * HOUR).recordId()).isEqualTo(first.id());
+    }
+
+    @Test
+    void aPatternThatAppearedBeforeTheRangeIsNotNewInIt() {
+        log.usual(6 * HOUR, 500, time -> 1).add(5 * HOUR - 1000, "failed to open");
+        log.add(5 * HOUR + 1000, "failed to open");
+
+        assertThat(findings(5 * HOUR, 6 * HOUR)).isEmpty();
     }
 
     @Test
@@ -223,18 +246,7 @@ class AnomaliesTest {
     void aLogThatEndedLongBeforeTheRangeIsSilent() {
         log.usual(6 * HOUR, 1000, time -> 1);
 
-        assertThat(result(
-                                log,
-                                new Anomalies.Options(
-                                        Sensitivity.MEDIUM,
-                                        Anomalies.Options.DEFAULT.kinds(),
-                                        0,
-                                        "",
-                                        ZoneOffset.UTC,
-                                        START + 9 * DAY,
-                                        START + 10 * DAY,
-                                        10))
-                        .findings())
+        assertThat(findings(9 * DAY, 10 * DAY))
                 .extracting(each -> each.kind().text() + " " + each.source() + " " + each.patternId())
                 .containsExactly("silence app null");
     }
@@ -296,6 +308,28 @@ class AnomaliesTest {
     }
 
     @Test
+    void aSlowQuarterOfAnHourIsFoundWithinTheUsualTail() {
+        log.at(0, DAY, 500, time -> 1, time -> {
+            double millis = 30 * Math.exp(0.6 * log.random.nextGaussian()) + (log.random.nextInt(200) == 0 ? 900 : 0);
+            log.add(time, "took <*>", Math.round(time / (15 * MINUTE) == 50 ? 10 * millis : millis) + " ms");
+        });
+
+        Finding finding = theOnly(Kind.VALUE, 755 * MINUTE);
+        assertThat(finding.toMs() - finding.fromMs()).isBetween(10 * MINUTE, 25 * MINUTE);
+        assertThat(finding.observed()).isBetween(200.0, 450.0);
+        assertThat(findings(750 * MINUTE, 765 * MINUTE))
+                .extracting(Finding::kind)
+                .containsExactly(Kind.VALUE);
+    }
+
+    @Test
+    void anOutageIsFoundThoughTheLoadVariesMuch() {
+        log.stream("step", 0, DAY, 1200, time -> time / (20 * MINUTE) == 20 ? 0 : MadeLog.wave(time));
+
+        theOnly(Kind.SILENCE, 410 * MINUTE);
+    }
+
+    @Test
     void aRareValueAmongFewIsFound() {
         log.at(
                 0,
@@ -350,7 +384,7 @@ class AnomaliesTest {
         log.flood(anomalies::add);
         long bytes = MadeLog.usedBytes() - before;
         long start = System.nanoTime();
-        Anomalies.Result result = anomalies.result();
+        Anomalies.Result result = anomalies.result(share -> true);
 
         System.out.printf(
                 "anomalies of %d records: %d MB, %d findings in %d ms, %s%n",

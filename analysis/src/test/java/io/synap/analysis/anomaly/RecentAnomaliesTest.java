@@ -70,6 +70,22 @@ class RecentAnomaliesTest {
     }
 
     @Test
+    void aWhollySilentProjectIsOneFinding() {
+        log.usual(3 * HOUR, 2000, time -> 1);
+
+        assertThat(findings(181 * MINUTE)).isEmpty();
+        assertThat(findings(185 * MINUTE)).containsExactly("silence null");
+    }
+
+    @Test
+    void theSilentEveningIsUnusualOnlyOnTheFirstDay() {
+        log.stream("step", 0, 2 * DAY, 600, time -> Math.floor(MadeLog.officeHours(time)));
+
+        assertThat(findings(18 * HOUR + 10 * MINUTE)).containsExactly("silence null");
+        assertThat(findings(DAY + 18 * HOUR + 10 * MINUTE)).isEmpty();
+    }
+
+    @Test
     void theMorningIsUnusualOnlyOnTheFirstDay() {
         log.stream("step", 0, 2 * DAY, 1200, MadeLog::officeHours);
 

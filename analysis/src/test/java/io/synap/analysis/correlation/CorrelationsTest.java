@@ -21,7 +21,7 @@ class CorrelationsTest {
     private static List<Correlation> pairs(MadeLog log, Correlations.Options options) {
         Correlations correlations = new Correlations(MadeLog.UNKNOWN, options);
         log.records.forEach(correlations::add);
-        return correlations.result().correlations();
+        return correlations.result(share -> true).correlations();
     }
 
     private Correlation theOnly() {
@@ -156,7 +156,7 @@ class CorrelationsTest {
         log.flood(correlations::add);
         long bytes = MadeLog.usedBytes() - before;
         long start = System.nanoTime();
-        Correlations.Result result = correlations.result();
+        Correlations.Result result = correlations.result(share -> true);
 
         System.out.printf(
                 "correlations of %d records: %d MB, %d pairs in %d ms, %s%n",

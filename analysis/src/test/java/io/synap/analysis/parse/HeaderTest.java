@@ -44,6 +44,7 @@ class HeaderTest {
                 "7:M 01 Mar 2026 10:00:00.123 * ",
                 "01-Mar-2026 10:00:00.123 INFO [main] org.example.Shop.start ",
                 "- 1772359200 2026.03.01 R1-M0 2026-03-01-10.00.00.123456 R1-M0 RAS APP INFO ",
+                "1772359200 2026.03.01 R1-M0 2026-03-01-10.00.00.123456 R1-M0 RAS APP INFO ",
                 "20260301-10:00:00|Cart|3001|",
                 "2026-03-01T10:00:00Z\tinfo\tcart/add.go:7\t"
             })
@@ -77,6 +78,11 @@ class HeaderTest {
         learn("10:00:00 #" + closing, 20);
         assertThat(message(parser, "10:00:00 my own editor" + closing + "saved"))
                 .isEqualTo("saved");
+    }
+
+    @Test
+    void secondsAfterANameStayInTheMessageUnlessALevelFollows() {
+        assertThat(message(parser, "10:00:00 job7 1772359200 is late")).isEqualTo("job7 1772359200 is late");
     }
 
     @Test

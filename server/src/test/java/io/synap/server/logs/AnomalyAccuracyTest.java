@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.anomaly.Levels;
 import io.synap.analysis.parse.Level;
 import io.synap.analysis.records.RecordQuery.Found;
 import io.synap.analysis.records.Selection;
@@ -88,7 +87,7 @@ class AnomalyAccuracyTest {
     }
 
     private static boolean isError(Found record) {
-        return Levels.of(record).compareTo(Level.ERROR) >= 0;
+        return record.entry().level().compareTo(Level.ERROR) >= 0;
     }
 
     /** A finding marks the lines of its patterns in its range, or all lines there if it is about a source. */
