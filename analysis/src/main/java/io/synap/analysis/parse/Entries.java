@@ -90,7 +90,7 @@ public final class Entries {
         return line.startsWith("thread '") && line.contains(" panicked at ");
     }
 
-    /** The level of a line without a header that starts a stack trace, or starts as "error: …" does. */
+    /** The level of a message that starts a stack trace, or starts as "error: …" does. */
     static Level levelOfFailure(String line) {
         int end = Chars.lettersEnd(line, 0);
         Level named = end > 1 && line.startsWith(": ", end) ? Level.ofWord(line, 0, end) : Level.UNKNOWN;

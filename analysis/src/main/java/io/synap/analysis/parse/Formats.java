@@ -91,7 +91,7 @@ final class Formats {
             columns.reset(draft.message, ' ');
             columns.giveTo(draft, columns.is(0, Kind.LEVEL) && columns.isEvident(0) ? 1 : 0);
         }
-        if (draft.level == Level.UNKNOWN && draft.isLine()) {
+        if (draft.level == Level.UNKNOWN) {
             draft.level = Entries.levelOfFailure(draft.message);
         }
     }

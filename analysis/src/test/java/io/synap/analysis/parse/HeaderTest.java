@@ -85,6 +85,14 @@ class HeaderTest {
         assertThat(message(parser, "10:00:00 job7 1772359200 is late")).isEqualTo("job7 1772359200 is late");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"Mar  1 10:00:00 gate sshd[7]: ", "2026-03-01 10:00:00 "})
+    void theMessageNamesTheLevelIfTheHeaderHasNone(String start) {
+        assertThat(parse(parser, List.of(start + "error: the key is too short", start + "no error: all is well")))
+                .extracting(Entry::level)
+                .containsExactly(Level.ERROR, Level.UNKNOWN);
+    }
+
     @Test
     void linesWithoutTheTimeOfTheOthersAreAllMessage() {
         learn("2026-03-01 10:00:00 INFO ", 20);
