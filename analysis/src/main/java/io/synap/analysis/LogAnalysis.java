@@ -6,6 +6,7 @@ import io.synap.analysis.anomaly.Calculations;
 import io.synap.analysis.classify.ClassCommands;
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.Reports;
 import io.synap.analysis.correlation.CorrelationCommands;
 import io.synap.analysis.duration.BottleneckCommands;
 import io.synap.analysis.index.LogIndex;
@@ -55,6 +56,7 @@ public final class LogAnalysis implements AutoCloseable {
             LogSettings settings,
             Network network,
             Outside outside,
+            Reports reports,
             LogCounters counters,
             Clock clock) {
         store = new LogStore(client, new Catalogue(client), settings, counters, clock);
@@ -78,7 +80,7 @@ public final class LogAnalysis implements AutoCloseable {
         handlers.putAll(searches.handlers());
         handlers.putAll(new SavedSearches(store, searches).handlers());
         handlers.putAll(new LokiApi(store, index).handlers());
-        analyses = new AnalysisCommands(store);
+        analyses = new AnalysisCommands(store, reports);
         handlers.putAll(analyses.handlers());
         handlers.putAll(new BottleneckCommands(store, calculations).handlers());
         handlers.putAll(new Shippers(store).handlers());

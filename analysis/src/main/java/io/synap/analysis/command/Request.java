@@ -33,6 +33,10 @@ public record Request(ObjectNode arguments, Map<String, String> headers, InputSt
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
+        default Reports.Recipient recipient() {
+            return Reports.Recipient.NOBODY;
+        }
+
         /**
          * Reports the end of a long operation to the rooms of the user and the request.
          *

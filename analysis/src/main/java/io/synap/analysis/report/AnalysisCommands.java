@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.Reply;
+import io.synap.analysis.command.Reports;
 import io.synap.analysis.command.Request;
 import io.synap.analysis.command.Right;
 import io.synap.analysis.pattern.StoredPatterns;
@@ -78,10 +79,12 @@ public final class AnalysisCommands {
     public static final List<LogCommand> COMMANDS = List.of(START, LIST, GET, DELETE, COMPARE, METRICS);
 
     private final LogStore store;
+    private final Reports reports;
     private final Semaphore waiting = new Semaphore(WAITING_MAX);
     private volatile @Nullable Runner runner;
 
-    public AnalysisCommands(LogStore store) {
+    public AnalysisCommands(LogStore store, Reports reports) {
+        this.reports = reports;
         this.store = store;
     }
 
@@ -98,7 +101,7 @@ public final class AnalysisCommands {
     /** Runs analyses, also those that were interrupted. Further calls do nothing until {@link #stop}. */
     public synchronized void start() {
         if (runner == null) {
-            runner = new Runner(store);
+            runner = new Runner(store, reports);
         }
     }
 
@@ -171,13 +174,14 @@ public final class AnalysisCommands {
         Ledger ledger = new Ledger(store, rooms.project());
         Optional<Analysis> same = request.flag("refresh") ? Optional.empty() : ledger.withFingerprint(fingerprint);
         if (same.isPresent()) {
-            Notice.end(AnalysisId.parse(same.get().id()), same).reportTo(request.caller());
+            Notice.end(AnalysisId.parse(same.get().id()), same)
+                    .report(reports, request.caller().recipient());
             store.counters().analysisEnded("cached");
             return Reply.of(200, shown(same.get()).put("cached", true));
         }
         Analysis analysis = new Analysis(
                 ledger.newId().text(), name, scope, inputEnd, store.clock().millis(), Analysis.State.NEW, 0);
-        Job job = runner().accept(analysis, request.caller());
+        Job job = runner().accept(analysis, request.caller().recipient());
         if (waits && waiting.tryAcquire()) {
             try {
                 job.await(WAIT);

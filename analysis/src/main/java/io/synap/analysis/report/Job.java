@@ -1,6 +1,6 @@
 package io.synap.analysis.report;
 
-import io.synap.analysis.command.Request;
+import io.synap.analysis.command.Reports;
 import io.synap.analysis.store.Json;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.room.BlockingRooms;
@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** An analysis that has not ended, on the server that runs it. Thread-safe. */
 final class Job {
@@ -19,7 +18,7 @@ final class Job {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final AnalysisId id;
-    private final Request.@Nullable Caller caller;
+    private final Reports.Recipient recipient;
     private final BlockingRooms<byte[]> rooms;
 
     private final CountDownLatch running = new CountDownLatch(1);
@@ -30,12 +29,11 @@ final class Job {
     private long arrivedNanos;
 
     /**
-     * @param caller null if another process has accepted it
      * @param markOffset of its event in the room of the queue; -1 if it has none
      */
-    Job(AnalysisId id, Request.@Nullable Caller caller, BlockingRooms<byte[]> rooms, long markOffset) {
+    Job(AnalysisId id, Reports.Recipient recipient, BlockingRooms<byte[]> rooms, long markOffset) {
         this.id = id;
-        this.caller = caller;
+        this.recipient = recipient;
         this.rooms = rooms;
         this.markOffset = markOffset;
     }
@@ -72,7 +70,8 @@ final class Job {
 
     /** Leaves the event by which the next leader finds it. */
     void mark() {
-        markOffset = rooms.publish(Runner.QUEUE, NewEvent.of(new byte[0]).key(id.text()))
+        markOffset = rooms.publish(
+                        Runner.QUEUE, NewEvent.of(Json.write(recipient)).key(id.text()))
                 .offset();
     }
 
@@ -93,7 +92,7 @@ final class Job {
     }
 
     /** The mark goes last, so that the next leader repeats a notice that a crash has prevented. */
-    synchronized void end(Optional<Analysis> ended) {
+    synchronized void end(Optional<Analysis> ended, Reports reports) {
         if (!isOver()) {
             Notice notice = Notice.end(id, ended);
             publish(notice);
@@ -104,9 +103,7 @@ final class Job {
                                 ErrorCode.EVENT_NOT_FOUND, () -> rooms.remove(Runner.QUEUE, markOffset)));
             }
             running.countDown();
-            if (caller != null) {
-                notice.reportTo(caller);
-            }
+            notice.report(reports, recipient);
         }
     }
 

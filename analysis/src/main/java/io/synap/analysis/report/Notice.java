@@ -1,7 +1,7 @@
 package io.synap.analysis.report;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.command.Request;
+import io.synap.analysis.command.Reports;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.room.RoomSettings;
 import java.time.Duration;
@@ -50,11 +50,11 @@ public record Notice(String type, String analysisId, String project, String stat
     }
 
     /** Reports the end to the rooms of the user and the request. */
-    void reportTo(Request.Caller caller) {
+    void report(Reports reports, Reports.Recipient to) {
         Map<String, Object> data = new LinkedHashMap<>(Map.of("project", project, "id", analysisId, "status", status));
         if (!error.isEmpty()) {
             data.put("error", error);
         }
-        caller.completed("analysis", error.isEmpty(), data);
+        reports.completed(to, project, "analysis", error.isEmpty(), data);
     }
 }

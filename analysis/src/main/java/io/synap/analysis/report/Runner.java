@@ -1,7 +1,8 @@
 package io.synap.analysis.report;
 
-import io.synap.analysis.command.Request;
+import io.synap.analysis.command.Reports;
 import io.synap.analysis.records.Selection;
+import io.synap.analysis.store.Json;
 import io.synap.analysis.store.LogStore;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.codec.Codec;
@@ -32,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * ones. Threads exist only while there is work. Thread-safe.
  */
 final class Runner implements AutoCloseable {
-    /** Has an event for each analysis that has not ended; its key is the id. */
+    /** Has an event for each analysis that has not ended; its key is the id, and its data says whom to report to. */
     static final String QUEUE = ProjectRooms.PREFIX + "analysis-queue";
 
     private static final Logger LOG = LoggerFactory.getLogger(Runner.class);
@@ -44,6 +45,7 @@ final class Runner implements AutoCloseable {
     private static final long NOTICE_PAUSE_NANOS = Duration.ofMillis(100).toNanos();
 
     private final LogStore store;
+    private final Reports reports;
     private final BlockingRooms<byte[]> rooms;
     private final ScheduledThreadPoolExecutor small = thread("synap-logs-analysis");
     private final ScheduledThreadPoolExecutor large = thread("synap-logs-large-analysis");
@@ -53,7 +55,8 @@ final class Runner implements AutoCloseable {
     private final Map<String, ArrayDeque<Job>> lanes = new HashMap<>();
 
     /** Continues the analyses that an earlier leader has left. */
-    Runner(LogStore store) {
+    Runner(LogStore store, Reports reports) {
+        this.reports = reports;
         this.store = store;
         rooms = store.client().rooms(Codec.bytes()).blocking();
         small.execute(this::recover);
@@ -74,7 +77,11 @@ final class Runner implements AutoCloseable {
                     () -> new ProjectRooms(store.client(), "")
                             .events(QUEUE, From.first())
                             .forEach(mark -> {
-                                Job job = new Job(AnalysisId.parse(mark.key().orElse("")), null, rooms, mark.offset());
+                                Reports.Recipient to = mark.data()
+                                        .filter(data -> data.length > 0)
+                                        .map(data -> Json.read(data, Reports.Recipient.class))
+                                        .orElse(Reports.Recipient.NOBODY);
+                                Job job = new Job(AnalysisId.parse(mark.key().orElse("")), to, rooms, mark.offset());
                                 if (jobs.putIfAbsent(job.id().text(), job) == null) {
                                     enqueue(job);
                                 }
@@ -93,8 +100,8 @@ final class Runner implements AutoCloseable {
      *
      * @throws SynapException TOO_MANY_REQUESTS
      */
-    Job accept(Analysis analysis, Request.Caller caller) {
-        Job job = new Job(AnalysisId.parse(analysis.id()), caller, rooms, -1);
+    Job accept(Analysis analysis, Reports.Recipient recipient) {
+        Job job = new Job(AnalysisId.parse(analysis.id()), recipient, rooms, -1);
         rooms.getOrCreate(QUEUE, RoomSettings.unchanged().compactByKey(true));
         rooms.getOrCreate(Notice.ROOM, Notice.KEPT);
         reserve(job);
@@ -136,7 +143,7 @@ final class Runner implements AutoCloseable {
     void ended(AnalysisId id, Optional<Analysis> analysis) {
         Job job = jobs.get(id.text());
         if (job != null) {
-            job.end(analysis);
+            job.end(analysis, reports);
             if (jobs.remove(id.text(), job)) {
                 count();
                 store.counters().analysisEnded(analysis.map(Analysis::status).orElse(Analysis.CANCELLED));

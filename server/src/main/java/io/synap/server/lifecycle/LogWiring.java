@@ -46,6 +46,7 @@ public final class LogWiring implements AutoCloseable {
                 settings(config, node.budget().familiesMaxBytes(), data),
                 network,
                 new NotificationNetwork(network, config),
+                (by, subject, result, error) -> services().reports().ended(by, subject, result, error),
                 config.uploadsMax(),
                 this::client);
     }
@@ -99,11 +100,16 @@ public final class LogWiring implements AutoCloseable {
         service.watch();
     }
 
-    private synchronized SynapClient client() {
+    private synchronized Services services() {
         Services all = services;
         if (all == null) {
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
+        return all;
+    }
+
+    private synchronized SynapClient client() {
+        Services all = services();
         if (edge == null) {
             edge = new EmbeddedEdge(all, () -> CallMetrics.NONE, SUBSCRIPTIONS_MAX);
         }

@@ -313,7 +313,7 @@ class AnalysesTest {
             String input = ProjectRooms.INPUT + other.project();
             BlockingRooms<String> rooms = first.client().rooms().blocking();
             rooms.remove(input, rooms.publish(input, "gone").offset());
-            overGap = other.start("{}");
+            overGap = other.post("{}", "X-Request-Id", "before").ok().path("id").asText();
         }
         settings[3] = "logs.worker_threads=1";
         try (LogServer second = LogServer.start(settings)) {
@@ -329,6 +329,8 @@ class AnalysesTest {
                             .at("/result/summary/partial")
                             .isNull())
                     .isTrue();
+            Eventually.until(() ->
+                    second.get("/api/v1/streams/request_before/events").text().contains("analysis.completed"));
             assertThat(resumed.list("status=cancelled").path("data")).hasSize(1);
         }
     }

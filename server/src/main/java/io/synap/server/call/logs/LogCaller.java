@@ -1,5 +1,6 @@
 package io.synap.server.call.logs;
 
+import io.synap.analysis.command.Reports;
 import io.synap.analysis.command.Request;
 import io.synap.analysis.command.Right;
 import io.synap.protocol.error.ErrorCode;
@@ -68,7 +69,19 @@ record LogCaller(Identity identity, Requester by, String subject, Completions.Re
 
     @Override
     public void completed(String type, boolean succeeded, Map<String, Object> data) {
-        String error = succeeded ? null : String.valueOf(data.getOrDefault("error", "it failed"));
-        reports.ended(by, new Completions.Subject(type, "project", subject), data, error);
+        over(reports).completed(recipient(), subject, type, succeeded, data);
+    }
+
+    @Override
+    public Reports.Recipient recipient() {
+        return new Reports.Recipient(by.requestId(), by.userId(), by.hasRequestRoom());
+    }
+
+    static Reports over(Completions.Reports reports) {
+        return (to, project, type, succeeded, data) -> reports.ended(
+                new Requester(to.requestId(), to.userId(), to.hasRequestRoom()),
+                new Completions.Subject(type, "project", project),
+                data,
+                succeeded ? null : String.valueOf(data.getOrDefault("error", "it failed")));
     }
 }

@@ -18,6 +18,7 @@ import io.synap.engine.Shard;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.completion.Completions;
 import io.synap.server.node.Node;
 import io.synap.server.node.Role;
 import io.synap.server.value.NativeText;
@@ -54,6 +55,7 @@ public final class LogService implements AutoCloseable {
     private final LogSettings settings;
     private final Network network;
     private final Outside outside;
+    private final Completions.Reports reports;
     private final Supplier<SynapClient> clients;
     private final LogCounters counters = new LogCounters();
     private final HandlerPools pools;
@@ -78,6 +80,7 @@ public final class LogService implements AutoCloseable {
             LogSettings settings,
             Network network,
             Outside outside,
+            Completions.Reports reports,
             int uploadsMax,
             Supplier<SynapClient> clients) {
         this.node = node;
@@ -85,6 +88,7 @@ public final class LogService implements AutoCloseable {
         this.settings = settings;
         this.network = network;
         this.outside = outside;
+        this.reports = reports;
         this.clients = clients;
         this.pools = new HandlerPools(uploadsMax);
         changes.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
@@ -157,7 +161,7 @@ public final class LogService implements AutoCloseable {
         if (present == null) {
             SynapClient own = clients.get();
             client = own;
-            present = new LogAnalysis(own, settings, network, outside, counters, node.clock());
+            present = new LogAnalysis(own, settings, network, outside, LogCaller.over(reports), counters, node.clock());
             analysis = present;
         }
         // Another node may have written in the meantime, so what the worker has loaded is void.

@@ -1,0 +1,18 @@
+package io.synap.analysis.command;
+
+import java.util.Map;
+
+/** Reports the end of long operations to the rooms of users and requests, also for a request to an earlier leader. Thread-safe. */
+public interface Reports {
+    /**
+     * Whom to report to. It can be stored.
+     *
+     * @param requestId empty if it is not known, as is {@code userId}
+     */
+    record Recipient(String requestId, String userId, boolean hasRequestRoom) {
+        public static final Recipient NOBODY = new Recipient("", "", false);
+    }
+
+    /** As {@link Request.Caller#completed}. */
+    void completed(Recipient to, String project, String type, boolean succeeded, Map<String, Object> data);
+}
