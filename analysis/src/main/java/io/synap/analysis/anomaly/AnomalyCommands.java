@@ -62,11 +62,12 @@ public final class AnomalyCommands {
         if (request.has("from")) {
             filters.put("from", Math.max(options.fromMillis(), Long.MIN_VALUE + history) - history);
         }
+        boolean isBehind = Selection.isBehind(store, request.project());
         Selection selection = new Selection(store, request.project(), filters);
         Anomalies anomalies = new Anomalies(selection.patterns(), options);
         boolean hasReadAll = selection.forEachNewestFirst(anomalies::add, reading);
         Anomalies.Result result = anomalies.result(whole);
-        return Calculations.answer(result, result.limitsReached(), hasReadAll);
+        return Calculations.answer(result, result.limitsReached(), hasReadAll, isBehind);
     }
 
     private static Set<Kind> kinds(Request request) {

@@ -11,11 +11,11 @@ import io.synap.analysis.store.Json;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** Runs the commands that calculate over all records: one at a time, which bounds their memory, and each within a time. Thread-safe. */
 public final class Calculations {
@@ -77,11 +77,15 @@ public final class Calculations {
     }
 
     /** The JSON of a result, with the limits that it has reached. */
-    public static ObjectNode answer(Object result, Collection<String> limits, boolean hasReadAll) {
-        List<String> all = Stream.concat(
-                        hasReadAll ? Stream.of() : Stream.of("The time ended before the oldest records were read."),
-                        limits.stream())
-                .toList();
+    public static ObjectNode answer(Object result, Collection<String> limits, boolean hasReadAll, boolean isBehind) {
+        List<String> all = new ArrayList<>();
+        if (!hasReadAll) {
+            all.add("The time ended before the oldest records were read.");
+        }
+        if (isBehind) {
+            all.add("The latest lines were not processed yet.");
+        }
+        all.addAll(limits);
         ObjectNode json = Json.MAPPER.valueToTree(result);
         return json.put("partial", !all.isEmpty()).set("limits_reached", Json.MAPPER.valueToTree(all));
     }

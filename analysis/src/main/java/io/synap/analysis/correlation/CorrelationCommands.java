@@ -78,6 +78,10 @@ public final class CorrelationCommands {
                 .toList();
     }
 
+    private boolean isBehind(Request request) {
+        return projects(request).stream().anyMatch(each -> Selection.isBehind(store, each));
+    }
+
     /** Each project gets an equal share of the time that is left. Returns whether all records were read. */
     private boolean read(Request request, Duration time, Consumer<KnownPatterns> start, Consumer<Found> reader) {
         List<String> projects = projects(request);
@@ -112,11 +116,12 @@ public final class CorrelationCommands {
                         errors,
                         request.flag("across"),
                         Calculations.limit(request)));
+        boolean isBehind = isBehind(request);
         Progress whole = Progress.within(time);
         boolean hasReadAll =
                 read(request, time.multipliedBy(3).dividedBy(4), correlations::continueWith, correlations::add);
         Correlations.Result result = correlations.result(whole);
-        return Calculations.answer(result, result.limitsReached(), hasReadAll);
+        return Calculations.answer(result, result.limitsReached(), hasReadAll, isBehind);
     }
 
     private ObjectNode multiLog(Request request, Duration time) {
@@ -127,6 +132,7 @@ public final class CorrelationCommands {
         boolean appliesSkew = request.flag("apply_skew");
         Set<String> limits = new TreeSet<>();
         Clocks clocks = new Clocks(request.text("id_attribute", ""), limits);
+        boolean isBehind = isBehind(request);
         // The records are read twice, because the buckets depend on the skews.
         Duration reading = time.multipliedBy(2).dividedBy(5);
         Progress comparing = Progress.within(time.minus(reading));
@@ -145,6 +151,6 @@ public final class CorrelationCommands {
                         .find(StoredFile.KIND, origin.project(), origin.source())
                         .map(StoredFile::name)
                         .orElse(null));
-        return Calculations.answer(result, limits, hasReadAll);
+        return Calculations.answer(result, limits, hasReadAll, isBehind);
     }
 }

@@ -32,6 +32,7 @@ public final class Selection {
     }
 
     private static final int PAGE_EVENTS = 16;
+    private static final long BEHIND_MILLIS_MAX = 5000;
 
     private final ProjectRooms rooms;
     private final RecordQuery query;
@@ -50,6 +51,13 @@ public final class Selection {
     /** Makes it a command that takes {@code from}, {@code to}, {@code search} and the filters on records. */
     public static LogCommand declare(LogCommand command) {
         return RecordQuery.FIELDS.declareFilters(command.takes(command.takes() + " from?:any to?:any"));
+    }
+
+    /** Whether lines that arrived a while ago are no records yet. */
+    public static boolean isBehind(LogStore store, String project) {
+        ProjectRooms rooms = store.rooms(project);
+        return rooms.rooms().read(rooms.input(), ReadOptions.from(From.first()).limit(1)).events().stream()
+                .anyMatch(oldest -> store.clock().millis() - ProjectRooms.receivedMillis(oldest) > BEHIND_MILLIS_MAX);
     }
 
     public KnownPatterns patterns() {

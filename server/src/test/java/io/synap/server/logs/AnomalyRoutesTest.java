@@ -7,6 +7,7 @@ import io.synap.analysis.anomaly.Finding;
 import io.synap.analysis.anomaly.RecentAnomalies;
 import io.synap.analysis.anomaly.Sensitivity;
 import io.synap.server.Eventually;
+import io.synap.server.account.SteppedClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -154,6 +155,25 @@ class AnomalyRoutesTest {
             JsonNode answer = server.post(path + route, "{\"timeout_ms\":1}").ok();
             assertThat(answer.path("partial").asBoolean()).as(route).isTrue();
             assertThat(answer.at("/limits_reached/0").asText()).contains("The time ended");
+        }
+    }
+
+    @Test
+    void anAnswerSaysThatLinesStillWait() {
+        SteppedClock clock = new SteppedClock();
+        try (LogServer idle = LogServer.start(clock, "logs.worker_threads=0")) {
+            String own = "/api/v1/projects/" + idle.newProject();
+            idle.post(own + "/files?name=waiting", "one\ntwo\n").ok();
+            clock.advance(Duration.ofMinutes(1));
+
+            for (String route : List.of("/anomalies", "/correlations", "/multi-log")) {
+                assertThat(idle.post(own + route, "{}")
+                                .ok()
+                                .at("/limits_reached/0")
+                                .asText())
+                        .as(route)
+                        .contains("not processed");
+            }
         }
     }
 
