@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param toMs the first time after it
  * @param score the evidence as a multiple of what the sensitivity demands; at least 1
- * @param explanation one sentence with the threshold and its reason
+ * @param explanation the threshold and its reason
  * @param recordId of an example; for a silence, of a record before it. {@link RecentAnomalies} leaves it null
  * @param level the most severe one of the pattern or the source
  * @param relatedPatternIds up to 100 further patterns that did the same at the same time

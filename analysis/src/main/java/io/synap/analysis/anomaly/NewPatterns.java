@@ -107,8 +107,9 @@ final class NewPatterns {
                 run.lastMillis + 1,
                 new Measure(1 + Math.log10(interval / threshold), (double) run.count, 0, threshold),
                 run,
-                "The pattern is in none of the " + before + " records before it, which lately had one new pattern in "
-                        + Words.number(interval) + "; the threshold for the level " + pattern.level.text()
-                        + " is one in " + Words.number(threshold) + ".");
+                "None of the " + before
+                        + " earlier records has this pattern. At that time a new pattern appeared once in "
+                        + Words.number(interval) + " records; for the level " + pattern.level.text()
+                        + ", once in " + Words.number(threshold) + " or less often is unusual.");
     }
 }

@@ -139,7 +139,8 @@ rules:
       connection ... broken, connection ... failed, connection ... terminated, connection error, connection failure, failed to connect,
       cannot connect, could not connect, unable to connect, socket hang up, SocketException, SocketTimeoutException, EOFException,
       unexpected EOF, end of stream, ClosedChannelException, timed out, deadline exceeded, TimeoutException, not responding,
-      no response, unreachable, is down, took too long, packet loss, reconnecting, open channel, open connection, open socket]
+      no response, no answer, no reply,
+      unreachable, is down, took too long, packet loss, reconnecting, open channel, open connection, open socket]
   - id: gateway
     category: infrastructure
     weight: 5
