@@ -347,6 +347,15 @@ groups:
         annotations:
           summary: '{{ $value }} log sources on {{ $labels.instance }} cannot listen or read'
           runbook_url: docs/operations/alerts.md#synaplogsourcefailing
+      - alert: SynapLogIndexBehind
+        expr: |
+          synap_logs_index_behind_seconds > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'the search index on {{ $labels.instance }} has been behind for {{ $value | humanizeDuration }}'
+          runbook_url: docs/operations/alerts.md#synaplogindexbehind
       - alert: SynapLogWorkerErrors
         expr: |
           increase(synap_logs_worker_errors_total[2m]) > 0

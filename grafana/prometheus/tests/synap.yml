@@ -783,6 +783,23 @@ tests:
             exp_annotations:
               summary: '2 log sources on ill cannot listen or read'
               runbook_url: docs/operations/alerts.md#synaplogsourcefailing
+  - name: SynapLogIndexBehind
+    interval: 1m
+    input_series:
+      - series: 'synap_logs_index_behind_seconds{instance="ill"}'
+        values: '0+60x60'
+      - series: 'synap_logs_index_behind_seconds{instance="well"}'
+        values: '0+60x8 0x50'
+    alert_rule_test:
+      - alertname: SynapLogIndexBehind
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels:
+              instance: ill
+              severity: warning
+            exp_annotations:
+              summary: 'the search index on ill has been behind for 12m 0s'
+              runbook_url: docs/operations/alerts.md#synaplogindexbehind
   - name: SynapLogWorkerErrors
     interval: 1m
     input_series:

@@ -104,13 +104,9 @@ interface Condition {
     record Labels(Predicate<SortedMap<String, String>> filter) implements Condition {
         @Override
         public Match match(Segment segment, FixedBitSet within) throws IOException {
-            FixedBitSet found = segment.none();
-            segment.values(Documents.STREAM, (stream, term) -> {
-                if (filter.test(Documents.labelsOf(stream.utf8ToString()))) {
-                    segment.documents(term, within, found::set);
-                }
-            });
-            return new Match(found, segment.none());
+            return new Match(
+                    segment.withValue(Documents.STREAM, stream -> filter.test(Documents.labelsOf(stream)), within),
+                    segment.none());
         }
 
         @Override
@@ -135,21 +131,12 @@ interface Condition {
 
         @Override
         public Match match(Segment segment, FixedBitSet within) throws IOException {
-            FixedBitSet found = segment.none();
-            if (only != null) {
-                for (String value : only) {
-                    found.or(segment.withKey(field, value, within));
-                }
-            } else {
-                boolean passesWithout = filter.test("");
-                segment.values(field, (value, term) -> {
-                    if (filter.test(value.utf8ToString()) != passesWithout) {
-                        segment.documents(term, within, found::set);
-                    }
-                });
-                if (passesWithout) {
-                    found.xor(within);
-                }
+            boolean passesWithout = filter.test("");
+            FixedBitSet found = only == null
+                    ? segment.withValue(field, passesWithout ? filter.negate() : filter, within)
+                    : segment.withAnyKey(field, only, within);
+            if (passesWithout) {
+                found.xor(within);
             }
             FixedBitSet unsure = unindexed(segment, field, within);
             found.or(unsure);

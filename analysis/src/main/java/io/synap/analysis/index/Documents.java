@@ -33,7 +33,7 @@ import org.apache.lucene.util.BytesRefBuilder;
  */
 final class Documents {
     /** Another number makes the server rebuild its index. */
-    static final String FORMAT = "1";
+    static final String FORMAT = "2";
 
     static final String WORDS = "words";
     static final String KEYS = "keys";

@@ -51,6 +51,8 @@ final class Feeder implements AutoCloseable {
     private final Map<String, ProjectFeed> feeds = new HashMap<>();
     /** The rooms with work, by project. */
     private final Map<String, RoomInfo> behind = new LinkedHashMap<>();
+    /** Since when each of those has had work without a break. */
+    private final Map<String, Long> behindNanos = new HashMap<>();
 
     private @Nullable Path temporary;
     private @Nullable IndexFiles files;
@@ -154,6 +156,9 @@ final class Feeder implements AutoCloseable {
         sweepNanos = end + Math.clamp((end - start) * PAUSE_FACTOR, SWEEP_PAUSE.toNanos(), COMMIT_PAUSE.toNanos());
         feeds.keySet().retainAll(projects);
         behind.keySet().retainAll(projects);
+        behindNanos.keySet().retainAll(recovers ? projects : behind.keySet());
+        long since = behindNanos.values().stream().min(Long::compare).orElse(end);
+        store.counters().indexBehindSeconds.set(Duration.ofNanos(end - since).toSeconds());
         long batches = 0;
         if (files != null) {
             for (String project : List.copyOf(files.positions.keySet())) {
@@ -180,6 +185,7 @@ final class Feeder implements AutoCloseable {
     private void note(String project, RoomInfo room) {
         if (!feeds.containsKey(project) || feeds.get(project).hasWork(room)) {
             behind.put(project, room);
+            behindNanos.putIfAbsent(project, System.nanoTime());
         }
     }
 
@@ -194,6 +200,8 @@ final class Feeder implements AutoCloseable {
             feeds.put(project, feed);
             if (adds && feed.hasWork(room)) {
                 behind.put(project, room);
+            } else if (!recovers && !feed.hasWork(room)) {
+                behindNanos.remove(project);
             }
         } catch (SynapClientException failed) {
             if (!failed.is(ErrorCode.ROOM_NOT_FOUND)) {

@@ -10,15 +10,15 @@ import java.util.zip.CRC32C;
 /**
  * How much of the records of a project the index has. It is stored in the commit of Lucene, with the documents. Immutable.
  *
- * @param room tells this room from an earlier one of the same name
+ * @param epoch tells this room from an earlier one of the same name. The time of its creation cannot: it moves with the wall clock
  * @param first the documents of earlier events are deleted
  * @param next the offset of the first event that is not indexed
  * @param holes how many events were missing between the first and the last one of the room when it was compared with the index
  * @param marks some of the indexed events, the newest last. A crash or a restore can take events back, and later ones get their
  *     offsets; the index is right up to the last mark that the room still has
  */
-record Position(String room, long first, long next, long holes, List<Mark> marks) {
-    static final Position NONE = new Position("", 0, 0, 0, List.of());
+record Position(long epoch, long first, long next, long holes, List<Mark> marks) {
+    static final Position NONE = new Position(-1, 0, 0, 0, List.of());
 
     record Mark(long offset, long checksum) {
         static Mark of(RoomEvent<byte[]> event) {
@@ -27,11 +27,6 @@ record Position(String room, long first, long next, long holes, List<Mark> marks
             sum.update(event.data().orElse(new byte[0]));
             return new Mark(event.offset(), sum.getValue());
         }
-    }
-
-    /** Without the time of its creation, which moves with the wall clock. The marks tell rooms with the same epoch apart. */
-    static String nameOf(RoomInfo room) {
-        return Long.toString(room.epoch());
     }
 
     static long firstOf(RoomInfo room) {
@@ -62,18 +57,18 @@ record Position(String room, long first, long next, long holes, List<Mark> marks
                 kept.remove(i);
             }
         }
-        return new Position(room, first, event.offset() + 1, holes, List.copyOf(kept));
+        return new Position(epoch, first, event.offset() + 1, holes, List.copyOf(kept));
     }
 
     /** Without the last mark, and the events since the one before it. */
     Position back() {
         List<Mark> kept = List.copyOf(marks.subList(0, marks.size() - 1));
-        return new Position(room, first, kept.isEmpty() ? 0 : kept.getLast().offset() + 1, holes, kept);
+        return new Position(epoch, first, kept.isEmpty() ? 0 : kept.getLast().offset() + 1, holes, kept);
     }
 
     Position withRange(long otherFirst, long otherNext) {
         return new Position(
-                room,
+                epoch,
                 otherFirst,
                 otherNext,
                 holes,
@@ -81,6 +76,6 @@ record Position(String room, long first, long next, long holes, List<Mark> marks
     }
 
     Position withHoles(long count) {
-        return new Position(room, first, next, count, marks);
+        return new Position(epoch, first, next, count, marks);
     }
 }

@@ -73,7 +73,7 @@ final class ProjectFeed {
             deleteHoles(files, position);
         }
         files.positions.put(project, position.withHoles(holes));
-        done = adds && add(files, room) ? room : null;
+        done = position.next() >= room.nextOffset() || (adds && add(files, room)) ? room : null;
         return room;
     }
 
@@ -83,7 +83,7 @@ final class ProjectFeed {
         Position position = stored;
         // A restore can also bring back events that the retention or a purge has removed.
         long first = Position.firstOf(room);
-        boolean isSameRoom = stored.room().equals(Position.nameOf(room))
+        boolean isSameRoom = stored.epoch() == room.epoch()
                 && (first > stored.first() || (first == stored.first() && Position.holesOf(room) >= stored.holes()));
         while (isSameRoom
                 && !position.marks().isEmpty()
@@ -92,7 +92,7 @@ final class ProjectFeed {
         }
         if (!isSameRoom || position.marks().isEmpty()) {
             files.delete(project);
-            position = new Position(Position.nameOf(room), 0, 0, 0, List.of());
+            position = new Position(room.epoch(), 0, 0, 0, List.of());
         } else if (position.next() < stored.next()) {
             files.delete(project, position.next(), stored.next());
         }

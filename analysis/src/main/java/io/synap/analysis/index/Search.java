@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.DocValuesSkipper;
@@ -36,6 +35,11 @@ public final class Search implements AutoCloseable {
     public interface Counter {
         /** @param bytes of the body */
         void add(long timeNanos, long bytes);
+
+        /** Counts records whose times are from one to another. False if it needs them one by one. */
+        default boolean addAll(long firstNanos, long lastNanos, int count) {
+            return false;
+        }
     }
 
     /** Is given the records in the order of their times. */
@@ -122,9 +126,7 @@ public final class Search implements AutoCloseable {
         all = segment.withKey(Documents.PROJECT, criteria.project, all);
         segment.keepRange(Documents.TIME, criteria.fromNanos, criteria.toNanos - 1, all);
         segment.keepRange(Documents.PLACE, position.first() * Documents.PLACES, Long.MAX_VALUE, all);
-        for (String file : hidden) {
-            all.andNot(segment.withKey("source", file, all));
-        }
+        all.andNot(segment.withAnyKey("source", hidden, all));
         return all;
     }
 
@@ -174,7 +176,7 @@ public final class Search implements AutoCloseable {
                 || isDamaged
                 || (lag.batches() > 0
                         && (lag.status().state() != IndexStatus.State.READY
-                                || position.room().isEmpty()));
+                                || position.epoch() == Position.NONE.epoch()));
     }
 
     /** The last record that {@link #read} has examined; null if there is none. */
@@ -266,7 +268,7 @@ public final class Search implements AutoCloseable {
                 FixedBitSet left = part.match().possible().clone();
                 left.andNot(unsure);
                 if (!left.scanIsEmpty()) {
-                    countIndexed(segment, key, left, counters);
+                    new Counting(segment).countBy(key, left, counters);
                 }
                 readEach(
                         part,
@@ -275,42 +277,6 @@ public final class Search implements AutoCloseable {
                                 .add(record.timeNanos(), Documents.bytesOf(record)));
             }
         });
-    }
-
-    private static void countIndexed(Segment segment, String key, FixedBitSet left, Function<String, Counter> counters)
-            throws IOException {
-        segment.values(key, (value, term) -> {
-            Group group = new Group(segment, () -> counters.apply(value.utf8ToString()));
-            segment.documents(term, left, document -> {
-                left.clear(document);
-                group.add(document);
-            });
-        });
-        Group without = new Group(segment, () -> counters.apply(""));
-        for (int at = Segment.next(left, 0); at < left.length(); at = Segment.next(left, at + 1)) {
-            without.add(at);
-        }
-    }
-
-    /** The documents with one value. A value that has none costs nothing. */
-    private static final class Group {
-        private record Open(Counter counter, NumericDocValues times, NumericDocValues bytes) {}
-
-        private final Segment segment;
-        private final Supplier<Counter> counter;
-        private @Nullable Open open;
-
-        Group(Segment segment, Supplier<Counter> counter) {
-            this.segment = segment;
-            this.counter = counter;
-        }
-
-        void add(int document) throws IOException {
-            if (open == null) {
-                open = new Open(counter.get(), segment.numbers(Documents.TIME), segment.numbers(Documents.BYTES));
-            }
-            open.counter().add(Segment.number(open.times(), document), Segment.number(open.bytes(), document));
-        }
     }
 
     /** Reads the records of some documents, and gives those that pass. */

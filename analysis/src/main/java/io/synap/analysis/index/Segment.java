@@ -2,6 +2,8 @@ package io.synap.analysis.index;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.lucene.index.CorruptIndexException;
 import org.apache.lucene.index.DocValues;
 import org.apache.lucene.index.DocValuesSkipper;
@@ -39,6 +41,8 @@ final class Segment {
     }
 
     private static final int STEPS_BETWEEN_CHECKS = 1 << 12;
+    /** Fewer documents of a term are read faster than a large gap in a set is crossed. */
+    private static final int SKIPPED_DOCUMENTS_MIN = 128;
 
     final LeafReader reader;
     private final long deadlineNanos;
@@ -115,27 +119,63 @@ final class Segment {
         }
     }
 
-    /** Visits the values of a field of {@link Documents#KEYS}. */
-    void values(String name, TermVisitor visitor) throws IOException {
-        terms(Documents.KEYS, Documents.key(name, ""), visitor);
+    /** Visits the values that some documents have for a field of {@link Documents#KEYS}. */
+    void values(String name, FixedBitSet within, TermVisitor visitor) throws IOException {
+        terms(Documents.KEYS, Documents.key(name, ""), (value, term) -> {
+            if (advance(postings(term), within) != DocIdSetIterator.NO_MORE_DOCS) {
+                visitor.visit(value, term);
+            }
+        });
+    }
+
+    FixedBitSet withValue(String name, Predicate<String> filter, FixedBitSet within) throws IOException {
+        FixedBitSet found = none();
+        values(name, within, (value, term) -> {
+            checkTime();
+            if (filter.test(value.utf8ToString())) {
+                documents(term, within, found::set);
+            }
+        });
+        return found;
+    }
+
+    FixedBitSet withAnyKey(String name, Set<String> values, FixedBitSet within) throws IOException {
+        FixedBitSet found = none();
+        TermsEnum terms = Terms.getTerms(reader, Documents.KEYS).iterator();
+        for (String value : values) {
+            step();
+            if (terms.seekExact(Documents.key(name, value))) {
+                documents(terms, within, found::set);
+            }
+        }
+        return found;
     }
 
     /** Gives the documents of a term that are in a set, in their order. */
     void documents(TermsEnum term, FixedBitSet within, DocumentVisitor consumer) throws IOException {
+        PostingsEnum documents = postings(term);
+        while (advance(documents, within) != DocIdSetIterator.NO_MORE_DOCS) {
+            consumer.accept(documents.docID());
+        }
+    }
+
+    private PostingsEnum postings(TermsEnum term) throws IOException {
         PostingsEnum documents = term.postings(reused, PostingsEnum.NONE);
         reused = documents;
-        for (int document = documents.nextDoc(); document != DocIdSetIterator.NO_MORE_DOCS; ) {
+        return documents;
+    }
+
+    /** Goes to the next document that is in a set. */
+    private int advance(PostingsEnum documents, FixedBitSet within) throws IOException {
+        step();
+        int document = documents.nextDoc();
+        while (document != DocIdSetIterator.NO_MORE_DOCS && !within.get(document)) {
             step();
-            if (within.get(document)) {
-                consumer.accept(document);
-                document = documents.nextDoc();
-            } else if (term.docFreq() == 1) {
-                return;
-            } else {
-                int wanted = next(within, document);
-                document = wanted == DocIdSetIterator.NO_MORE_DOCS ? wanted : documents.advance(wanted);
-            }
+            document = documents.cost() < SKIPPED_DOCUMENTS_MIN
+                    ? documents.nextDoc()
+                    : documents.advance(next(within, document));
         }
+        return document;
     }
 
     /** Is given a document. */

@@ -27,7 +27,7 @@ record View(@Nullable DirectoryReader reader, Map<String, Position> positions) i
     /** {@link Position#NONE} if the documents are not those of this room. */
     Position of(String project, RoomInfo room) {
         Position position = positions.getOrDefault(project, Position.NONE);
-        return position.room().equals(Position.nameOf(room)) ? position : Position.NONE;
+        return position.epoch() == room.epoch() ? position : Position.NONE;
     }
 
     @Override

@@ -16,17 +16,36 @@ final class Groups {
     /** Longer values are cut, and count as one. */
     private static final int VALUE_CHARS_MAX = 256;
 
+    /** Of all values together, because they are on the heap. */
+    private static final int CHARS_MAX = 4_000_000;
+
     /** The records with one value. */
-    static final class Group {
+    final class Group implements Search.Counter {
         /** Empty for those without a value. */
         final String value;
 
-        final int[] steps;
+        final int[] counts = new int[steps.count()];
         long count;
 
-        private Group(String value, int steps) {
+        private Group(String value) {
             this.value = value;
-            this.steps = new int[steps];
+        }
+
+        @Override
+        public void add(long timeNanos, long bytes) {
+            count++;
+            counts[(int) steps.indexOf(timeNanos)]++;
+        }
+
+        @Override
+        public boolean addAll(long firstNanos, long lastNanos, int records) {
+            long step = steps.indexOf(firstNanos);
+            if (step != steps.indexOf(lastNanos)) {
+                return false;
+            }
+            count += records;
+            counts[(int) step] += records;
+            return true;
         }
     }
 
@@ -34,6 +53,7 @@ final class Groups {
     private final int groupsMax;
     private final Steps steps;
     private final Map<String, Group> groups = new HashMap<>();
+    private long chars;
 
     Groups(String field, int groupsMax, Steps steps) {
         this.field = field;
@@ -49,23 +69,22 @@ final class Groups {
     List<Group> count(Search search, ProjectRooms rooms) {
         UnaryOperator<String> present =
                 field.equals("pattern_id") ? new StoredPatterns(rooms).presentIds() : Groups::cut;
-        search.countBy(field, value -> {
-            Group group = groups.computeIfAbsent(present.apply(value), each -> new Group(each, steps.count()));
-            if (groups.size() > groupsMax) {
-                throw Request.invalid(String.format(
-                        Locale.ROOT,
-                        "%s has more than %,d values here; choose a shorter range or more filters",
-                        field,
-                        groupsMax));
-            }
-            return (timeNanos, bytes) -> {
-                group.count++;
-                group.steps[steps.indexOf(timeNanos)]++;
-            };
-        });
+        search.countBy(field, value -> groups.computeIfAbsent(present.apply(value), this::newGroup));
         return groups.values().stream()
                 .sorted(Comparator.<Group>comparingLong(group -> -group.count).thenComparing(group -> group.value))
                 .toList();
+    }
+
+    private Group newGroup(String value) {
+        chars += value.length();
+        if (groups.size() == groupsMax || chars > CHARS_MAX) {
+            throw Request.invalid(String.format(
+                    Locale.ROOT,
+                    "%s has more than %,d values here; choose a shorter range or more filters",
+                    field,
+                    groups.size()));
+        }
+        return new Group(value);
     }
 
     private static String cut(String value) {

@@ -113,12 +113,12 @@ public final class SearchCommands {
                         .put(
                                 "count",
                                 all.stream()
-                                        .mapToLong(group -> group.steps[step])
+                                        .mapToLong(group -> group.counts[step])
                                         .sum())
                         .putObject("counts");
                 largest.stream()
-                        .filter(group -> group.steps[step] > 0)
-                        .forEach(group -> counts.put(group.value, group.steps[step]));
+                        .filter(group -> group.counts[step] > 0)
+                        .forEach(group -> counts.put(group.value, group.counts[step]));
             }
             return Reply.of(question.describe(search, json));
         }

@@ -46,7 +46,8 @@ record Steps(long startMillis, long widthMillis, int count) {
         return ROUND_WIDTHS.stream().filter(each -> each >= least).findFirst().orElse(Math.ceilDiv(least, day) * day);
     }
 
-    int indexOf(long timeNanos) {
-        return (int) ((Math.floorDiv(timeNanos, NANOS) - startMillis) / widthMillis);
+    /** A time outside the steps gives an index outside them. */
+    long indexOf(long timeNanos) {
+        return Math.floorDiv(Math.floorDiv(timeNanos, NANOS) - startMillis, widthMillis);
     }
 }

@@ -57,6 +57,8 @@ public final class LogCounters {
     /** Events of all projects that are not indexed; they are counted every few seconds. */
     public final AtomicLong indexBehindBatches = new AtomicLong();
 
+    /** For how long the index has not reached the last record of a project. */
+    public final AtomicLong indexBehindSeconds = new AtomicLong();
     /** 1 while the index cannot write. */
     public final AtomicLong indexPaused = new AtomicLong();
 

@@ -267,6 +267,7 @@ public final class SynapServer {
         if (group != null) {
             GroupWiring all = new GroupWiring(config.auth(), opened, pubSub, events, rooms.completions());
             membership = joining.join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
+            var _ = vertx.setPeriodic(1000, timer -> logs.service().standBy());
         }
         tls.watch();
     }

@@ -56,6 +56,7 @@ public final class LogAnalysisMetrics implements MetricSource {
         count(to, "index_rebuilds", "How often the search index was lost or damaged.", counters.indexRebuilds);
         gauge(to, "index_bytes", "Size of the search index.", counters.indexBytes);
         gauge(to, "index_behind_batches", "Batches of records that are not indexed.", counters.indexBehindBatches);
+        gauge(to, "index_behind_seconds", "For how long the search index is behind.", counters.indexBehindSeconds);
         gauge(to, "index_paused", "1 while the search index cannot write.", counters.indexPaused);
         gauge(to, "worker_memory_bytes", "Heap of the projects that the worker has loaded.", counters.memoryBytes);
         gauge(to, "worker_projects", "Projects that the worker has loaded.", counters.loadedProjects);

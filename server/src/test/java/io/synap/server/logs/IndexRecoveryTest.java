@@ -3,11 +3,15 @@ package io.synap.server.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.analysis.store.ProjectRooms;
 import io.synap.server.Eventually;
+import io.synap.server.account.SteppedClock;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
@@ -85,6 +89,8 @@ class IndexRecoveryTest {
             assertThat(about.at("/index/reason").asText()).contains("logs.index_free_bytes_min");
             assertThat(about.at("/index/behind_batches").asInt()).isEqualTo(2);
             assertThat(about.at("/index/behind_ms").asLong()).isPositive();
+            Eventually.untilAskingRarely(
+                    () -> server.store().counters().indexBehindSeconds.get() > 0);
         }
         Files.move(index("backup"), folder.resolve("unused"));
         copy(index("data"), index("backup"));
@@ -94,6 +100,24 @@ class IndexRecoveryTest {
             assertThat(project.find("lost")).isEmpty();
             assertThat(project.find("kept OR instead")).containsExactly("instead", "kept");
             assertThat(server.store().counters().indexed.sum()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void aStepOfTheWallClockKeepsTheIndex() {
+        SteppedClock clock = new SteppedClock();
+        try (LogServer server = LogServer.start(clock)) {
+            Searches project = Searches.ofNewProject(server);
+            project.upload("before");
+            project.await(1);
+            ProjectRooms rooms = server.store().rooms(project.project());
+            Instant created = rooms.rooms().info(rooms.records()).created();
+            clock.advance(Duration.ofHours(1));
+            Eventually.untilAskingRarely(
+                    () -> rooms.rooms().info(rooms.records()).created().isAfter(created.plusSeconds(1)));
+            project.upload("after");
+            project.await(2);
+            assertThat(server.store().counters().indexed.sum()).isEqualTo(2);
         }
     }
 

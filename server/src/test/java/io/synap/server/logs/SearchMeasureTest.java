@@ -8,6 +8,7 @@ import io.synap.analysis.parse.Level;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,11 +20,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,19 +34,24 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Prints the speed and the size of the index. The lines are the messages of ten systems of Loghub in one layout, spread over a
  * day. Each number of three or more digits is drawn again: mostly from 1,000 values for its place, otherwise from all values of its
- * length. {@code -Dsynap.lines} says how many; the records of 10 million take about 1 GB of memory.
+ * length. {@code -Dsynap.lines} says how many; the records of 10 million take about 1 GB of memory. The rates are
+ * measured with a tenth of them.
  */
 @EnabledIfSystemProperty(named = "synap.logs", matches = "measure")
 @Timeout(3600)
 class SearchMeasureTest {
     private static final Path LOGHUB = Path.of(System.getProperty("synap.loghub", "../../shared/data/loghub"));
     private static final int LINES = Integer.getInteger("synap.lines", 10_000_000);
+    private static final int RATE_LINES = LINES / 10;
     private static final int REQUEST_LINES = 4000;
     private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
     private static final long END_MILLIS = System.currentTimeMillis();
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'").withZone(ZoneOffset.UTC);
-    private static final Pattern NUMBER = Pattern.compile("\\d{3,}");
+    /** The later parts of an address stay. */
+    private static final Pattern NUMBER = Pattern.compile("\\d{4,}|(?<![.\\d])\\d{3}");
+
+    private static final String HANDLERS = "synap-logs-.*-\\d+";
     private static final Pattern CELL = Pattern.compile("(?:^|,)(?:\"((?:[^\"]++|\"\")*+)\"|([^,]*))");
 
     private static final List<String> REQUESTS = List.of(
@@ -56,6 +62,7 @@ class SearchMeasureTest {
             "/search?level=info&q=\"for from\"",
             "/search?level=error&q=nosuchword",
             "/search?level__gte=info&q=*exception",
+            "/search?level__gte=info&q=*nosuchword*",
             "/search?level=info&q=\"from 10\"&count=true",
             "/search/histogram?q=block",
             "/search/histogram?by=level",
@@ -64,10 +71,13 @@ class SearchMeasureTest {
     @TempDir
     Path folder;
 
-    private final Random random = new Random(1);
+    private final SplittableRandom random = new SplittableRandom(1);
+    private final Map<String, List<Message>> systems = new TreeMap<>();
+
+    private record Message(String text, List<MatchResult> numbers) {}
 
     /** The level, the component and the message of each line. */
-    private static List<String> messages(Path system) throws IOException {
+    private static List<Message> messages(Path system) throws IOException {
         List<List<String>> rows =
                 Files.readAllLines(system.resolve(system.getFileName() + "_2k.log_structured.csv")).stream()
                         .map(row -> CELL.matcher(row)
@@ -84,103 +94,106 @@ class SearchMeasureTest {
                             + (head.contains("Component") ? row.get(head.indexOf("Component")) : "main") + "] "
                             + row.get(head.indexOf("Content"));
                 })
+                .map(text -> new Message(text, NUMBER.matcher(text).results().toList()))
                 .toList();
     }
 
-    private String fresh(String message) {
-        return NUMBER.matcher(message).replaceAll(number -> {
-            int digits = number.group().length();
-            if (number.start() > 0 && message.charAt(number.start() - 1) == '.' && digits == 3) {
-                return number.group();
+    /** Draws the numbers of a message again. */
+    private void appendFresh(Message message, StringBuilder to) {
+        int start = to.length();
+        to.append(message.text());
+        for (MatchResult number : message.numbers()) {
+            SplittableRandom from = random.nextInt(4) == 0
+                    ? random
+                    : new SplittableRandom(number.start() * 7919L + random.nextInt(1000));
+            for (int at = number.start(); at < number.end(); at++) {
+                to.setCharAt(start + at, (char) ('0' + from.nextInt(10)));
             }
-            Random from = random.nextInt(4) == 0 ? random : new Random(number.start() * 7919L + random.nextInt(1000));
-            return from.ints(digits, 0, 10).mapToObj(Integer::toString).collect(Collectors.joining());
-        });
+        }
     }
 
-    private LogServer start(String freeBytesMin) {
+    private LogServer start(String data, String freeBytesMin) {
         return LogServer.start(
                 "persistence.enabled=true",
-                "persistence.dir=" + folder,
-                "memory.max=2gb",
+                "persistence.dir=" + folder.resolve(data),
+                "memory.max=4gb",
                 "logs.retention_bytes=0",
                 "logs.search_timeout_millis=60000",
                 "logs.index_free_bytes_min=" + freeBytesMin);
     }
 
-    /** Returns the bytes of the lines. */
-    private long send(Searches project, int lines) throws IOException {
-        Map<String, List<String>> systems = new TreeMap<>();
-        try (Stream<Path> all = Files.list(LOGHUB)) {
-            for (Path system : all.filter(Files::isDirectory).toList()) {
-                systems.put(system.getFileName().toString(), messages(system));
-            }
-        }
+    /** Waits until the lines are records, and returns their bytes. */
+    private long send(Searches project, int lines) {
         List<String> names = List.copyOf(systems.keySet());
         long bytes = 0;
         for (int sent = 0; sent < lines; ) {
             String source = names.get(sent / REQUEST_LINES % names.size());
-            List<String> messages = Objects.requireNonNull(systems.get(source));
-            StringBuilder body = new StringBuilder();
+            List<Message> messages = Objects.requireNonNull(systems.get(source));
+            StringBuilder builder = new StringBuilder();
             for (int end = Math.min(lines, sent + REQUEST_LINES); sent < end; sent++) {
-                TIME.formatTo(Instant.ofEpochMilli(END_MILLIS - DAY_MILLIS + DAY_MILLIS * sent / lines), body);
-                body.append(' ')
-                        .append(fresh(messages.get(random.nextInt(messages.size()))))
-                        .append('\n');
+                TIME.formatTo(Instant.ofEpochMilli(END_MILLIS - DAY_MILLIS + DAY_MILLIS * sent / lines), builder);
+                appendFresh(messages.get(random.nextInt(messages.size())), builder.append(' '));
+                builder.append('\n');
             }
+            String body = builder.toString();
             bytes += body.length();
-            Eventually.untilAskingRarely(() -> project.server()
-                            .post(project.path("/logs?source=" + source), body.toString())
-                            .status()
-                    != 429);
+            Eventually.untilAskingRarely(() -> {
+                LogServer.Answer answer = project.server().post(project.path("/logs?source=" + source), body);
+                return answer.status() != 429 && answer.ok().isObject();
+            });
         }
-        Eventually.untilAskingRarely(
-                () -> project.ask("/streaming/stats").ok().path("lines").asLong() == lines);
+        await(project.server().store().counters().processed, lines);
         return bytes;
+    }
+
+    /** Fails only if the count stands still. */
+    private static void await(LongAdder count, long wanted) {
+        while (count.sum() < wanted) {
+            long before = count.sum();
+            Eventually.untilAskingRarely(() -> count.sum() > before || before >= wanted);
+        }
     }
 
     private static long cpuNanos() {
         return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getProcessCpuTime();
     }
 
-    private static long cpuNanos(String thread) {
-        return Thread.getAllStackTraces().keySet().stream()
-                .filter(each -> each.getName().equals(thread))
-                .mapToLong(each -> ManagementFactory.getThreadMXBean().getThreadCpuTime(each.threadId()))
+    /** Of the present threads with such a name. */
+    private static long cpuNanos(String names) {
+        ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+        return Stream.of(threads.getThreadInfo(threads.getAllThreadIds()))
+                .filter(each -> each != null && each.getThreadName().matches(names))
+                .mapToLong(each -> threads.getThreadCpuTime(each.getThreadId()))
                 .sum();
     }
 
     @Test
-    void indexAndSearch() throws IOException {
+    void searchIngestAndIndexing() throws IOException {
         assumeTrue(Files.isDirectory(LOGHUB));
-        String id;
-        long raw;
-        // The index is paused, so that the CPU time of the second server is that of indexing alone.
-        try (LogServer server = start("64tb")) {
-            Searches project = Searches.ofNewProject(server);
-            id = project.project();
-            raw = send(project, LINES);
-        }
-        try (LogServer server = start("0")) {
-            Searches project = new Searches(server, id);
-            long cpu = cpuNanos();
-            LongAdder indexed = server.store().counters().indexed;
-            while (indexed.sum() < LINES) {
-                long before = indexed.sum();
-                Eventually.untilAskingRarely(() -> indexed.sum() > before);
+        try (Stream<Path> all = Files.list(LOGHUB)) {
+            for (Path system : all.filter(Files::isDirectory).toList()) {
+                systems.put(system.getFileName().toString(), messages(system));
             }
+        }
+        search();
+        // Java has compiled all that these use.
+        var _ = ingest("on", "0");
+        index("paused", ingest("paused", "64tb"));
+    }
+
+    private void search() {
+        try (LogServer server = start("search", "0")) {
+            Searches project = Searches.ofNewProject(server);
+            long raw = send(project, LINES);
+            await(server.store().counters().indexed, LINES);
             long bytes = project.await(LINES).path("node_bytes").asLong();
             System.out.printf(
-                    "%,d lines of %d bytes: %,.0f lines in a second of the process's CPU; the index has %.2f of their"
-                            + " size%n",
-                    LINES, raw / LINES, LINES * 1e9 / (cpuNanos() - cpu), bytes / (double) raw);
-            System.out.printf(
-                    "without merges, Java's compiler and garbage collection: %,.0f lines in a second of CPU%n",
-                    LINES * 1e9 / cpuNanos("synap-logs-index"));
+                    "%,d lines of %d bytes; the index has %.2f of their size%n",
+                    LINES, raw / LINES, bytes / (double) raw);
             assertThat(bytes).isLessThan(raw * 6 / 10);
             for (String request : REQUESTS) {
                 System.out.printf(
-                        "%-62s last hour %s, all %s%n",
+                        "%-58s last hour %s, all %s%n",
                         request,
                         time(project, request + "&from=" + (END_MILLIS - DAY_MILLIS / 24)),
                         time(project, request));
@@ -188,39 +201,57 @@ class SearchMeasureTest {
         }
     }
 
-    /** The first time, and the median of nine. */
+    /** The median of nine, that of the CPU time of the search, and the first time. */
     private static String time(Searches project, String request) {
         String[] parts = request.split("\\?", 2);
-        long[] millis = new long[9];
-        for (int i = 0; i < millis.length; i++) {
+        long[] nanos = new long[9];
+        long[] cpu = new long[nanos.length];
+        for (int i = 0; i < nanos.length; i++) {
+            long before = cpuNanos(HANDLERS);
             long start = System.nanoTime();
             LogServer.Answer answer = project.ask(parts[0], parts[1].split("&", -1));
-            millis[i] = (System.nanoTime() - start) / 1_000_000;
+            nanos[i] = System.nanoTime() - start;
+            cpu[i] = cpuNanos(HANDLERS) - before;
             assertThat(answer.text()).contains("\"partial\":false");
         }
-        long first = millis[0];
-        Arrays.sort(millis);
-        return String.format(Locale.ROOT, "%4d ms (first %4d)", millis[millis.length / 2], first);
+        long first = nanos[0];
+        Arrays.sort(nanos);
+        Arrays.sort(cpu);
+        return String.format(
+                Locale.ROOT,
+                "%4.0f ms (CPU %5.1f, first %4.0f)",
+                nanos[nanos.length / 2] / 1e6,
+                cpu[cpu.length / 2] / 1e6,
+                first / 1e6);
     }
 
-    @Test
-    void ingestWithAndWithoutTheIndex() throws IOException {
-        assumeTrue(Files.isDirectory(LOGHUB));
-        int lines = Math.min(LINES, 1_000_000);
-        // The first round lets Java compile.
-        for (String freeBytesMin : List.of("0", "64tb", "0")) {
-            try (LogServer server = LogServer.start("memory.max=2gb", "logs.index_free_bytes_min=" + freeBytesMin)) {
-                long start = System.nanoTime();
-                long cpu = cpuNanos();
-                send(Searches.ofNewProject(server), lines);
-                System.out.printf(
-                        "index %s: %,.0f lines/s, and %,.0f in a second of CPU with the sender; %,d were indexed"
-                                + " meanwhile%n",
-                        freeBytesMin.equals("0") ? "on" : "paused",
-                        lines * 1e9 / (System.nanoTime() - start),
-                        lines * 1e9 / (cpuNanos() - cpu),
-                        server.store().counters().indexed.sum());
-            }
+    /** Returns the id of the project. */
+    private String ingest(String data, String freeBytesMin) {
+        try (LogServer server = start(data, freeBytesMin)) {
+            Searches project = Searches.ofNewProject(server);
+            long start = System.nanoTime();
+            var _ = send(project, RATE_LINES);
+            System.out.printf(
+                    "ingest while the index is %s: %,.0f lines/s; %,d of %,d were indexed meanwhile%n",
+                    data,
+                    RATE_LINES * 1e9 / (System.nanoTime() - start),
+                    server.store().counters().indexed.sum(),
+                    RATE_LINES);
+            return project.project();
+        }
+    }
+
+    /** The lines are records already, so the CPU time of this server is that of indexing alone. */
+    private void index(String data, String project) {
+        try (LogServer server = start(data, "0")) {
+            long cpu = cpuNanos();
+            long indexed = server.store().counters().indexed.sum();
+            await(server.store().counters().indexed, RATE_LINES);
+            new Searches(server, project).await(RATE_LINES);
+            System.out.printf(
+                    "indexing: %,.0f lines in a second of the process's CPU; %,.0f without merges, Java's compiler and"
+                            + " garbage collection%n",
+                    (RATE_LINES - indexed) * 1e9 / (cpuNanos() - cpu), RATE_LINES * 1e9 / cpuNanos("synap-logs-index"));
         }
     }
 }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -99,6 +100,20 @@ class SearchTest {
         assertThat(project.ask("/search/values", "field=attributes.user", "limit=1")
                         .text())
                 .contains("\"total\":4,\"missing\":1,\"distinct\":2,\"values\":[{\"value\":\"ann\",\"count\":2}]");
+    }
+
+    @Test
+    void blocksOfRecordsAreCountedAsTheirRecords() {
+        // The index has blocks of 4,096 records. Some are within a step, and others are not.
+        project.upload(IntStream.range(0, 10_000)
+                .mapToObj(i -> line(i / 10, i % 4 == 0 ? "WARN a" : "INFO a"))
+                .toArray(String[]::new));
+        project.await(10_000);
+        assertThat(project.ask("/search/histogram", "step_ms=900000", "from=" + START.plusSeconds(2))
+                        .ok()
+                        .findValues("counts"))
+                .map(JsonNode::toString)
+                .containsExactly("{\"info\":6735,\"warn\":2245}", "{\"info\":750,\"warn\":250}");
     }
 
     @Test

@@ -73,6 +73,8 @@ public final class LogService implements AutoCloseable {
 
     private volatile boolean closed;
 
+    private volatile boolean standsBy;
+
     /** @param clients creates the client of the analysis, at most once */
     public LogService(
             Node node,
@@ -106,6 +108,17 @@ public final class LogService implements AutoCloseable {
         }
     }
 
+    /**
+     * Starts the search index of a follower if there are projects, so that it is current when the member comes to lead. An event
+     * loop calls it from time to time.
+     */
+    public void standBy() {
+        if (enabled && !closed && !standsBy && node.role() == Role.REPLICA && hasProjects()) {
+            standsBy = true;
+            changed();
+        }
+    }
+
     /** Called by the thread that changes the node, which must not wait. */
     private void changed() {
         if (!mayRun()) {
@@ -116,8 +129,11 @@ public final class LogService implements AutoCloseable {
 
     private synchronized void follow() {
         try {
-            if (!closed && (analysis != null || (mayRun() && hasProjects()))) {
-                var _ = adjusted();
+            if (!closed && (analysis != null || standsBy || (mayRun() && hasProjects()))) {
+                LogAnalysis present = adjusted();
+                if (standsBy) {
+                    present.index().start();
+                }
             }
         } catch (RuntimeException failed) {
             if (!closed) {

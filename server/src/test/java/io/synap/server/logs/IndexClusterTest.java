@@ -1,0 +1,83 @@
+package io.synap.server.logs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.Eventually;
+import io.synap.server.LongClusterSuite;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Each member of a cluster has an index of its own. */
+@Timeout(300)
+@LongClusterSuite
+class IndexClusterTest {
+    private static final int MEMBERS = 3;
+    private static final int LINES = 5000;
+
+    @TempDir
+    Path folder;
+
+    private final List<LogServer> members = new ArrayList<>();
+
+    @AfterEach
+    void stop() {
+        members.forEach(LogServer::close);
+    }
+
+    private void start() throws IOException {
+        List<String> nodes = new ArrayList<>();
+        for (int i = 0; i < MEMBERS; i++) {
+            try (ServerSocket free = new ServerSocket(0)) {
+                nodes.add("n" + i + "@127.0.0.1:" + free.getLocalPort());
+            }
+        }
+        for (int i = 0; i < MEMBERS; i++) {
+            members.add(LogServer.start(
+                    "persistence.enabled=true",
+                    "persistence.dir=" + folder.resolve("n" + i),
+                    "cluster.enabled=true",
+                    "cluster.node=n" + i,
+                    "cluster.nodes=" + nodes));
+        }
+    }
+
+    private void uploadAndAwaitAllMembers(Searches project, int lines) {
+        project.upload(IntStream.range(0, LINES).mapToObj(i -> "job " + i).toArray(String[]::new));
+        // The metrics do not start an index.
+        for (LogServer member : members) {
+            Eventually.untilAskingRarely(() -> indexed(member) >= lines);
+        }
+        project.await(lines);
+        assertThat(members).map(IndexClusterTest::indexed).containsOnly((double) lines);
+    }
+
+    private static double indexed(LogServer member) {
+        return Double.parseDouble(
+                member.get("/metrics").text().replaceFirst("(?s).*\nsynap_logs_indexed_records_total (\\S+).*", "$1"));
+    }
+
+    @Test
+    void followersIndexEachRecordOnceAndAreReadyToLead() throws IOException {
+        start();
+        LogServer any = members.getFirst();
+        Eventually.untilAskingRarely(() -> any.get("/api/v1/projects").status() == 200);
+        any.post("/api/v1/projects", "{\"id\":\"shop\"}").ok();
+        Searches project = new Searches(any, "shop");
+        uploadAndAwaitAllMembers(project, LINES);
+
+        JsonNode leader = any.get("/api/v1/cluster").ok().path("leader");
+        any.post("/api/v1/cluster/drain", "{\"node\":" + leader + "}").ok();
+        Eventually.untilAskingRarely(() -> project.ask("/search/index").status() == 200);
+        assertThat(project.find("4711")).containsExactly("job 4711");
+        uploadAndAwaitAllMembers(project, 2 * LINES);
+    }
+}
