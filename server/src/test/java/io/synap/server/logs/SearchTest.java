@@ -117,6 +117,16 @@ class SearchTest {
     }
 
     @Test
+    void fewerLongValuesAreCounted() {
+        project.upload(IntStream.range(0, 16_000)
+                .mapToObj(i -> "level=info msg=a path=" + "x".repeat(251) + (10_000 + i))
+                .toArray(String[]::new));
+        project.await(16_000);
+        assertThat(project.ask("/search/values", "field=attributes.path").text())
+                .contains("more than 15,625 values");
+    }
+
+    @Test
     void badArgumentsAreRefused() {
         Map.of(
                         "/search?from=2000&to=1000", "backwards",
