@@ -72,7 +72,7 @@ public final class LogAnalysis implements AutoCloseable {
         handlers.putAll(new ProjectCommands(store, sources, files, alerts).handlers());
         handlers.putAll(new PatternCommands(store).handlers());
         handlers.putAll(new ClassCommands(store).handlers());
-        Calculations calculations = new Calculations();
+        Calculations calculations = new Calculations(store);
         handlers.putAll(new AnomalyCommands(store, calculations).handlers());
         handlers.putAll(new CorrelationCommands(store, calculations).handlers());
         handlers.putAll(new RecordCommands(store).handlers());
@@ -80,7 +80,7 @@ public final class LogAnalysis implements AutoCloseable {
         handlers.putAll(searches.handlers());
         handlers.putAll(new SavedSearches(store, searches).handlers());
         handlers.putAll(new LokiApi(store, index).handlers());
-        analyses = new AnalysisCommands(store, reports);
+        analyses = new AnalysisCommands(store, reports, calculations);
         handlers.putAll(analyses.handlers());
         handlers.putAll(new BottleneckCommands(store, calculations).handlers());
         handlers.putAll(new Shippers(store).handlers());

@@ -8,6 +8,7 @@ import io.synap.analysis.command.Reply;
 import io.synap.analysis.command.Request;
 import io.synap.analysis.records.Selection;
 import io.synap.analysis.store.Json;
+import io.synap.analysis.store.LogStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** Runs the commands that calculate over all records: one at a time, which bounds their memory, and each within a time. Thread-safe. */
 public final class Calculations {
@@ -25,12 +27,32 @@ public final class Calculations {
         ObjectNode run(Request request, Duration time);
     }
 
-    private static final long WAIT_SECONDS_MAX = 15;
+    private static final Duration WAIT_MAX = Duration.ofSeconds(15);
     /** They wait on threads that other reads need too. */
     private static final int REQUESTS_MAX = 3;
 
+    /** About 25,000 with the default heap. */
+    private static final long MANY_PATTERNS = Runtime.getRuntime().maxMemory() / 10_000;
+
     private final Semaphore places = new Semaphore(REQUESTS_MAX);
     private final Semaphore turn = new Semaphore(1, true);
+    private final Semaphore withManyPatterns = new Semaphore(1, true);
+    private final LogStore store;
+
+    public Calculations(LogStore store) {
+        this.store = store;
+    }
+
+    /**
+     * Runs a calculation or an analysis. The heap has room for only one over a project with many patterns.
+     *
+     * @throws SynapException OVERLOADED, if another such one does not end within this time; PROJECT_NOT_FOUND
+     */
+    public <T> T withinHeap(String project, Duration wait, Supplier<T> work) {
+        return store.rooms(project).checkpoint().patterns() > MANY_PATTERNS
+                ? holding(withManyPatterns, wait, work)
+                : work.get();
+    }
 
     /** Adds the arguments and the members that all of them have. */
     public static LogCommand declare(LogCommand command) {
@@ -49,16 +71,19 @@ public final class Calculations {
                 throw busy();
             }
             try {
-                return Reply.of(inTurn(calculation, request, time));
+                return Reply.of(holding(
+                        turn,
+                        WAIT_MAX,
+                        () -> withinHeap(request.project(), Duration.ZERO, () -> calculation.run(request, time))));
             } finally {
                 places.release();
             }
         };
     }
 
-    private ObjectNode inTurn(Calculation calculation, Request request, Duration time) {
+    private static <T> T holding(Semaphore turn, Duration wait, Supplier<T> work) {
         try {
-            if (!turn.tryAcquire(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
+            if (!turn.tryAcquire(wait.toMillis(), TimeUnit.MILLISECONDS)) {
                 throw busy();
             }
         } catch (InterruptedException stopped) {
@@ -66,7 +91,7 @@ public final class Calculations {
             throw busy();
         }
         try {
-            return calculation.run(request, time);
+            return work.get();
         } finally {
             turn.release();
         }

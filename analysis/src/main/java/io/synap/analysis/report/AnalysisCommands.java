@@ -2,6 +2,7 @@ package io.synap.analysis.report;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.anomaly.Calculations;
 import io.synap.analysis.command.Handler;
 import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.Reply;
@@ -80,10 +81,12 @@ public final class AnalysisCommands {
 
     private final LogStore store;
     private final Reports reports;
+    private final Calculations calculations;
     private final Semaphore waiting = new Semaphore(WAITING_MAX);
     private volatile @Nullable Runner runner;
 
-    public AnalysisCommands(LogStore store, Reports reports) {
+    public AnalysisCommands(LogStore store, Reports reports, Calculations calculations) {
+        this.calculations = calculations;
         this.reports = reports;
         this.store = store;
     }
@@ -101,7 +104,7 @@ public final class AnalysisCommands {
     /** Runs analyses, also those that were interrupted. Further calls do nothing until {@link #stop}. */
     public synchronized void start() {
         if (runner == null) {
-            runner = new Runner(store, reports);
+            runner = new Runner(store, reports, calculations);
         }
     }
 

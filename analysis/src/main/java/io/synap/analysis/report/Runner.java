@@ -1,5 +1,6 @@
 package io.synap.analysis.report;
 
+import io.synap.analysis.anomaly.Calculations;
 import io.synap.analysis.command.Reports;
 import io.synap.analysis.records.Selection;
 import io.synap.analysis.store.Json;
@@ -40,12 +41,14 @@ final class Runner implements AutoCloseable {
     private static final int PROJECT_JOBS_MAX = 100;
     private static final int JOBS_MAX = 1000;
     private static final int ATTEMPTS_MAX = 3;
+    private static final Duration HEAP_WAIT = Duration.ofMinutes(10);
     private static final long LINES_PAUSE_MILLIS = 25;
     private static final long FAILURE_PAUSE_MILLIS = 1000;
     private static final long NOTICE_PAUSE_NANOS = Duration.ofMillis(100).toNanos();
 
     private final LogStore store;
     private final Reports reports;
+    private final Calculations calculations;
     private final BlockingRooms<byte[]> rooms;
     private final ScheduledThreadPoolExecutor small = thread("synap-logs-analysis");
     private final ScheduledThreadPoolExecutor large = thread("synap-logs-large-analysis");
@@ -55,7 +58,8 @@ final class Runner implements AutoCloseable {
     private final Map<String, ArrayDeque<Job>> lanes = new HashMap<>();
 
     /** Continues the analyses that an earlier leader has left. */
-    Runner(LogStore store, Reports reports) {
+    Runner(LogStore store, Reports reports, Calculations calculations) {
+        this.calculations = calculations;
         this.reports = reports;
         this.store = store;
         rooms = store.client().rooms(Codec.bytes()).blocking();
@@ -240,7 +244,9 @@ final class Runner implements AutoCloseable {
         var _ = ledger.change(job.id(), each -> each.hasEnded() ? each : each.started(now()));
         job.announce(Analysis.RUNNING, 0);
         String fingerprint = calculation.fingerprint();
-        Optional<Calculation.Result> result = calculation.run(progress(job));
+        Optional<Calculation.Result> result = job.isLarge()
+                ? calculations.withinHeap(job.id().project(), HEAP_WAIT, () -> calculation.run(progress(job)))
+                : calculation.run(progress(job));
         return ledger.change(
                 job.id(),
                 each -> each.hasEnded() || result.isEmpty()
