@@ -265,11 +265,14 @@ public final class SynapServer {
         // Replicas are told where clients connect.
         copies.start();
         if (group != null) {
-            GroupWiring all = new GroupWiring(config.auth(), opened, pubSub, events, rooms.completions());
-            membership = joining.join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
-            var _ = vertx.setPeriodic(1000, timer -> logs.service().standBy());
+            join(group, copies, new GroupWiring(config.auth(), opened, pubSub, events, rooms.completions()));
         }
         tls.watch();
+    }
+
+    private void join(Group group, Replication copies, GroupWiring all) throws IOException {
+        membership = joining.join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
+        var _ = vertx.setPeriodic(1000, timer -> logs.service().standBy());
     }
 
     /** Registers the metrics of what exists before the transports. */
