@@ -55,8 +55,10 @@ final class Folds {
     void add(Found record) {
         tally.add(record);
         bottlenecks.add(record);
-        anomalies.add(record);
-        correlations.add(record);
+        // The heap has no room for the series of further patterns.
+        Found counted = tally.counts(record.patternId()) ? record : record.withPattern("");
+        anomalies.add(counted);
+        correlations.add(counted);
     }
 
     long lines() {
@@ -117,7 +119,8 @@ final class Folds {
     private List<String> omissions(Bottlenecks.Result durations) {
         List<String> omissions = new ArrayList<>();
         if (tally.uncounted > 0) {
-            omissions.add(tally.uncounted + " records have none of the first " + Tally.PATTERNS_MAX + " patterns.");
+            omissions.add(tally.uncounted + " records have none of the first " + Tally.PATTERNS_MAX
+                    + " patterns, and no anomalies or correlations of theirs were looked for.");
         }
         if (durations.omittedDurations() > 0) {
             omissions.add(durations.omittedDurations() + " durations belong to none of the first " + durations.series()

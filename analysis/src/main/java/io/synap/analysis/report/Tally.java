@@ -82,11 +82,15 @@ final class Tally {
             return;
         }
         mined++;
-        if (patterns.size() < PATTERNS_MAX || patterns.containsKey(record.patternId())) {
+        if (counts(record.patternId())) {
             patterns.computeIfAbsent(record.patternId(), Counted::new).add(record);
         } else {
             uncounted++;
         }
+    }
+
+    boolean counts(String patternId) {
+        return patterns.size() < PATTERNS_MAX || patterns.containsKey(patternId);
     }
 
     /** The most frequent first, with their present templates. */
