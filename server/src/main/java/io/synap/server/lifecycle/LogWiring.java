@@ -18,6 +18,7 @@ import io.synap.server.family.Services;
 import io.synap.server.node.Node;
 import io.synap.server.source.NotificationNetwork;
 import io.synap.server.source.SourceNetwork;
+import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -93,11 +94,14 @@ public final class LogWiring implements AutoCloseable {
     }
 
     /** Called before clients are served. The services contain {@link #service}. */
-    public void open(Services all) {
+    public void open(Services all, Vertx vertx, boolean isMember) {
         synchronized (this) {
             services = all;
         }
         service.watch();
+        if (isMember) {
+            var _ = vertx.setPeriodic(1000, timer -> service.standBy());
+        }
     }
 
     private synchronized Services services() {

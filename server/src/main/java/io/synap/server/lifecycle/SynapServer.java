@@ -248,7 +248,7 @@ public final class SynapServer {
         HttpWiring wiring =
                 new HttpWiring(config, storage, operations, telemetry, changes, pubSub, resp, copies, group);
         services = wiring.services(control, opened, rooms.live(), rooms.completions(), logs.service());
-        logs.open(services);
+        logs.open(services, vertx, group != null);
         if (config.http().enabled()) {
             http = Edges.await(
                     HttpEdge.start(
@@ -265,14 +265,10 @@ public final class SynapServer {
         // Replicas are told where clients connect.
         copies.start();
         if (group != null) {
-            join(group, copies, new GroupWiring(config.auth(), opened, pubSub, events, rooms.completions()));
+            GroupWiring all = new GroupWiring(config.auth(), opened, pubSub, events, rooms.completions());
+            membership = joining.join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
         }
         tls.watch();
-    }
-
-    private void join(Group group, Replication copies, GroupWiring all) throws IOException {
-        membership = joining.join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
-        var _ = vertx.setPeriodic(1000, timer -> logs.service().standBy());
     }
 
     /** Registers the metrics of what exists before the transports. */

@@ -215,7 +215,7 @@ final class RunningServer implements AutoCloseable {
         BufferBudget buffers = new BufferBudget(webSockets.buffersBytesMax());
         logs = logs(node);
         Services services = services(node, control, feed, admin, pubSub, logs);
-        logs.open(services);
+        logs.open(services, vertx, false);
         HttpEdge.Setup setup = new HttpEdge.Setup(
                 "127.0.0.1",
                 0,
