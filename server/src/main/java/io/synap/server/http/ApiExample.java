@@ -42,7 +42,7 @@ record ApiExample(
                     "logs",
                     "alerts",
                     "log-classes",
-                    "logs-analyses",
+                    "log-analyses",
                     "loki",
                     "server",
                     "replication",

@@ -27,7 +27,7 @@ final class ApiFields {
             "fields-alerts",
             "fields-log-anomalies",
             "fields-log-classes",
-            "fields-logs-analyses",
+            "fields-log-analyses",
             "fields-loki",
             "fields-search",
             "fields-server");
