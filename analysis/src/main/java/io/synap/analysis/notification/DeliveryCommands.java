@@ -42,7 +42,7 @@ final class DeliveryCommands {
             StoredMessage.Death death = message.death().orElseThrow();
             return new Letter(
                     message.messageId(),
-                    death.reason().name().toLowerCase(Locale.ROOT),
+                    String.valueOf(death.reason()).toLowerCase(Locale.ROOT),
                     message.lastError().orElse(""),
                     message.deliveryCount(),
                     death.last().toEpochMilli());

@@ -46,11 +46,12 @@ class TailsTest implements Tail.Listener {
     void aSlowQueryLetsOtherWorkRunAndLosesNothing(boolean isPast) throws InterruptedException {
         ProjectRooms rooms = server.store().rooms(project);
         var before = rooms.rooms().info(rooms.records());
-        server.post("/api/v1/projects/" + project + "/logs", "INFO a\nINFO b\nINFO c\n")
+        server.post("/api/v1/projects/" + project + "/logs", "INFO a\nINFO b\nINFO c\nINFO d\n")
                 .ok();
         Eventually.until(
-                () -> server.get("/api/v1/projects/" + project + "/logs").text().contains("INFO c"));
+                () -> server.get("/api/v1/projects/" + project + "/logs").text().contains("INFO d"));
         long start = (isPast ? rooms.rooms().info(rooms.records()) : before).nextOffset();
+        List<String> order = isPast ? List.of("d", "c", "b", "a") : List.of("a", "b", "c", "d");
         List<String> steps = new CopyOnWriteArrayList<>();
 
         try (Tails tails = new Tails(server::store)) {
@@ -61,7 +62,7 @@ class TailsTest implements Tail.Listener {
                     tails.execute(() -> steps.add("other"));
                     long startNanos = System.nanoTime();
                     Eventually.until(() -> System.nanoTime() - startNanos > Tail.TURN.toNanos());
-                    return steps.size() < 5 ? null : new byte[1];
+                    return record.entry().message().equals(order.getLast()) ? new byte[1] : null;
                 }
 
                 @Override
@@ -77,7 +78,9 @@ class TailsTest implements Tail.Listener {
                     this));
         }
 
-        assertThat(steps).startsWith(isPast ? "c" : "a", "other", "b", "other", isPast ? "a" : "c");
+        assertThat(steps).filteredOn(order::contains).startsWith(order.toArray(String[]::new));
+        // The arrival of the batch can have asked for a second turn before the first one has ended.
+        assertThat(steps).containsSubsequence("other", order.get(2), "other", order.get(3));
     }
 
     @Test

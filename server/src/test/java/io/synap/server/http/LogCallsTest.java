@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 /** The commands of log analysis by name, on each transport. */
 @Timeout(120)
 class LogCallsTest {
-    /** Every named command but the subscriptions, in an order in which all succeed. The ids of patterns and of a file replace the letters after $. */
+    /** Every named command but the subscriptions, in an order in which all succeed. The ids of patterns, analyses and a file replace the letters after $. */
     private static final List<String> SCRIPT = """
         logs.ingest {'project':'$P','source':'app','lines':['one more',{'message':'another'}]}
         logs.get_project {'project':'$P'}
@@ -43,6 +43,37 @@ class LogCallsTest {
         logs.update_search {'project':'$P','id':'s','name':'One'}
         logs.run_search {'project':'$P','id':'s'}
         logs.delete_search {'project':'$P','id':'s'}
+        logs.find_anomalies {'project':'$P','sensitivity':'high'}
+        logs.find_correlations {'project':'$P'}
+        logs.find_error_correlations {'project':'$P'}
+        logs.multi_log {'project':'$P'}
+        logs.bottlenecks {'project':'$P','limit':1}
+        logs.start_analysis {'project':'$P','file':'$F','wait':true}
+        logs.list_analyses {'project':'$P'}
+        logs.get_analysis {'project':'$P','id':'$N'}
+        logs.analysis_metrics {'id':'$N'}
+        logs.compare_analyses {'project':'$P','id':'$N','earlier':'$E'}
+        logs.delete_analysis {'project':'$P','id':'$N'}
+        logs.create_channel {'project':'$P','id':'c','type':'room','room':'alerts-$P'}
+        logs.list_channels {'project':'$P'}
+        logs.get_channel {'project':'$P','id':'c'}
+        logs.update_channel {'project':'$P','id':'c','attempts_max':5}
+        logs.test_channel {'project':'$P','id':'c'}
+        logs.list_dead_notifications {'project':'$P','id':'c'}
+        logs.redrive_notifications {'project':'$P','id':'c'}
+        logs.purge_dead_notifications {'project':'$P','id':'c'}
+        logs.create_alert_rule {'project':'$P','id':'r','type':'rate','threshold':10,'channels':['c']}
+        logs.list_alert_rules {'project':'$P'}
+        logs.get_alert_rule {'project':'$P','id':'r'}
+        logs.update_alert_rule {'project':'$P','id':'r','cooldown_ms':600000}
+        logs.try_alert_rule {'project':'$P','type':'absence','window_ms':60000}
+        logs.list_alerts {'project':'$P'}
+        logs.alert_history {'project':'$P'}
+        logs.create_silence {'project':'$P','id':'s','matchers':{'rule':'r'},'duration_ms':60000}
+        logs.list_silences {'project':'$P'}
+        logs.delete_silence {'project':'$P','id':'s'}
+        logs.delete_alert_rule {'project':'$P','id':'r'}
+        logs.delete_channel {'project':'$P','id':'c'}
         logs.list_files {'project':'$P'}
         logs.get_file {'project':'$P','id':'$F'}
         logs.list_patterns {'project':'$P'}
@@ -112,10 +143,14 @@ class LogCallsTest {
                 server.post(path + "/files?wait=true", lines).ok().path("id").asText();
         JsonNode patterns =
                 server.get(path + "/patterns?order_by=count&order=desc").ok();
+        String earlier = analyse(path);
+        String later = analyse(path);
         List<String> wrong = new ArrayList<>();
         for (String line : SCRIPT) {
             CommandScript.Call call = CommandScript.Call.of(line.replace("$P", project)
                     .replace("$F", file)
+                    .replace("$E", earlier)
+                    .replace("$N", later)
                     .replace("$A", patterns.at("/data/0/id").asText())
                     .replace("$B", patterns.at("/data/1/id").asText()));
             CommandSpec spec = CommandCatalogue.get(call.command());
@@ -124,6 +159,13 @@ class LogCallsTest {
             wrong.addAll(Contract.differences(spec, call.payload(), result));
         }
         assertThat(wrong).isEmpty();
+    }
+
+    private String analyse(String project) {
+        return server.post(project + "/analyses", "{\"wait\":true,\"refresh\":true}")
+                .ok()
+                .path("id")
+                .asText();
     }
 
     private static String envelope(String command, JsonNode payload) {
