@@ -93,7 +93,9 @@ final class ApiOperation {
         }
         boolean isGet = route.method().equals(HttpMethod.GET);
         if (!isGet) {
-            share("query", Durability.DISK, Durability.REPLICAS, Durability.TIMEOUT);
+            // Released versions list it here, so programs find it without following a reference.
+            parameters().add(parameter(new Shape.Field(Durability.DISK, "any", false), "query", ""));
+            share("query", Durability.REPLICAS, Durability.TIMEOUT);
         }
         if ((isGet && command.needsData() && !route.changes()) || LeaderCommands.isSignIn(command)) {
             share("query", QueryString.STALE);

@@ -62,9 +62,9 @@ final class ApiInputs {
         // The short routes and those of shippers ignore unknown parameters.
         refusesUnknown = operation.at("/responses/default/$ref").asText().contains("Problem");
         for (JsonNode parameter : operation.path("parameters")) {
-            // Those that operations share have no name here. One of them is in invalid().
+            // Those that operations share have no name here. The durability is in invalid().
             String name = parameter.path("name").asText();
-            if (!name.isEmpty()) {
+            if (!name.isEmpty() && !name.equals("durability")) {
                 parameters.add(new Field(
                         name,
                         parameter.get("schema"),

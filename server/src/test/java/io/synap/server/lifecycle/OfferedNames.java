@@ -58,10 +58,7 @@ final class OfferedNames {
                         .forEach(method -> {
                             String route = "http " + method.getKey().toUpperCase(Locale.ROOT) + " " + path.getKey();
                             facts.add(route);
-                            for (JsonNode listed : method.getValue().path("parameters")) {
-                                JsonNode parameter = listed.has("$ref")
-                                        ? openApi.at(listed.get("$ref").asText().substring(1))
-                                        : listed;
+                            for (JsonNode parameter : method.getValue().path("parameters")) {
                                 if (parameter.path("in").asText().equals("query")) {
                                     facts.add(
                                             route + " ?" + parameter.get("name").asText());
