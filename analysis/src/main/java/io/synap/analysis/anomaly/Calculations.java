@@ -64,9 +64,7 @@ public final class Calculations {
     public Handler handler(Calculation calculation) {
         return request -> {
             Duration time = Duration.ofMillis(request.integer("timeout_ms", 10_000, 1, 60_000));
-            if (request.time("from", Long.MIN_VALUE) >= request.time("to", Long.MAX_VALUE)) {
-                throw Request.invalid("from must be before to");
-            }
+            request.checkRange();
             if (!places.tryAcquire()) {
                 throw busy();
             }

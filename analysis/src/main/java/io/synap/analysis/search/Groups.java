@@ -2,6 +2,7 @@ package io.synap.analysis.search;
 
 import io.synap.analysis.command.Request;
 import io.synap.analysis.index.Search;
+import io.synap.analysis.parse.Chars;
 import io.synap.analysis.pattern.StoredPatterns;
 import io.synap.analysis.store.ProjectRooms;
 import java.util.Comparator;
@@ -88,10 +89,6 @@ final class Groups {
     }
 
     private static String cut(String value) {
-        if (value.length() <= VALUE_CHARS_MAX) {
-            return value;
-        }
-        boolean splitsPair = Character.isLowSurrogate(value.charAt(VALUE_CHARS_MAX));
-        return value.substring(0, VALUE_CHARS_MAX - (splitsPair ? 1 : 0)) + "…";
+        return value.length() <= VALUE_CHARS_MAX ? value : Chars.cut(value, VALUE_CHARS_MAX) + "…";
     }
 }
