@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Who has to act on an error. */
+/** The kind of cause of an error. */
 public enum Category {
     /** The pattern reports no error. */
     NONE,

@@ -1,4 +1,4 @@
-/** Says of each error pattern who has to act, and why. {@code Classifier} decides, with rules and the corrections of users. */
+/** Gives each error pattern a category and a severity. {@code Classifier} decides, with rules and the corrections of users. */
 @NullMarked
 package io.synap.analysis.classify;
 

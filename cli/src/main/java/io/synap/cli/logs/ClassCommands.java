@@ -38,7 +38,7 @@ final class ClassCommands {
     private ClassCommands() {}
 
     static CommandGroup group() {
-        CommandGroup classes = new CommandGroup("classes", "Show and correct who has to act on errors.");
+        CommandGroup classes = new CommandGroup("classes", "Show and correct the categories of errors.");
         classes.command("list", "List the patterns of errors with their classes.", PROJECT, LogCommands.SEARCH)
                 .with(
                         Parameter.choice(
