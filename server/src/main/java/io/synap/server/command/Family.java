@@ -8,6 +8,13 @@ public enum Family {
     KV("string", "@string", Domain.KV),
     /** Keys as such: names, types, copies. */
     KEY("generic", "@keyspace", Domain.KV),
+    HASH("hash", "@hash", Domain.KV),
+    LIST("list", "@list", Domain.KV),
+    SET("set", "@set", Domain.KV),
+    SORTED_SET("sorted-set", "@sortedset", Domain.KV),
+    GEO("geo", "@geo", Domain.KV),
+    BITMAP("bitmap", "@bitmap", Domain.KV),
+    HYPERLOGLOG("hyperloglog", "@hyperloglog", Domain.KV),
     /** Rooms: streams of events, and the groups that share a room's events. */
     STREAM("stream", "@stream", Domain.STREAM),
     /** Topics: events in partitions. */

@@ -2,6 +2,7 @@ package io.synap.server.resp;
 
 import io.synap.protocol.resp.Glob;
 import io.synap.protocol.resp.RespArguments;
+import io.synap.protocol.resp.RespText;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandFlag;
 import io.synap.server.command.CommandSpec;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** COMMAND: describes all commands. Confined to one event loop. */
@@ -26,6 +28,9 @@ final class CommandCommands {
     /** The arity of subcommands that take a key, although their command has none. Cluster clients look for the key there. */
     private static final Map<String, Integer> KEY_SUBCOMMANDS = new TreeMap<>(Map.of(
             "memory|usage", -3, "object|encoding", 3, "object|freq", 3, "object|idletime", 3, "object|refcount", 3));
+
+    /** The options that name a destination. */
+    private static final List<String> STORES = List.of("STORE", "STOREDIST");
 
     private final NameTable<Named> byName = new NameTable<>();
     private final List<Named> all = new ArrayList<>();
@@ -91,9 +96,9 @@ final class CommandCommands {
         reply.array(10);
         reply.bulk(command.name());
         reply.integer(command.arity());
-        reply.set(spec.flags().size() + (keys.isByKeyword() ? 1 : 0));
+        reply.set(spec.flags().size() + (keys.isMovable() ? 1 : 0));
         spec.flags().forEach(flag -> reply.simple(flag.text()));
-        if (keys.isByKeyword()) {
+        if (keys.isMovable()) {
             reply.simple("movablekeys");
         }
         reply.integer(keys.first());
@@ -124,46 +129,65 @@ final class CommandCommands {
             categories.add("@dangerous");
         }
         categories.add(spec.has(CommandFlag.FAST) ? "@fast" : "@slow");
+        if (spec.has(CommandFlag.BLOCKING)) {
+            categories.add("@blocking");
+        }
         return categories;
     }
 
     private static void describeKeys(Reply reply, CommandSpec spec, KeySpec keys) {
-        if (!keys.any()) {
-            reply.set(0);
-            return;
+        boolean ranged = keys.first() > 0 || keys.isByKeyword();
+        reply.set((ranged ? 1 : 0) + (keys.countAt() > 0 ? 1 : 0) + (keys.optionsAt() > 0 ? STORES.size() : 0));
+        if (keys.isByKeyword()) {
+            describeSearch(reply, spec, keys.keyword(), 1);
+            describeRange(reply, -1, 1, 2);
+        } else if (ranged) {
+            describeSearch(reply, spec, "", keys.first());
+            describeRange(reply, keys.last() < 0 ? keys.last() : keys.last() - keys.first(), keys.step(), 0);
         }
-        reply.set(1);
+        if (keys.countAt() > 0) {
+            describeSearch(reply, spec, "", keys.countAt());
+            beginSpecification(reply, "find_keys", "keynum", 3);
+            reply.field("keynumidx", 0);
+            reply.field("firstkey", 1);
+            reply.field("keystep", 1);
+        }
+        for (int i = 0; keys.optionsAt() > 0 && i < STORES.size(); i++) {
+            describeSearch(reply, spec, STORES.get(i), keys.optionsAt());
+            describeRange(reply, 0, 1, 0);
+        }
+    }
+
+    /** @param keyword empty if the keys begin at the index */
+    private static void describeSearch(Reply reply, CommandSpec spec, String keyword, int index) {
         reply.map(3);
         reply.bulk("flags");
         reply.set(2);
         reply.simple(spec.has(CommandFlag.WRITE) ? "RW" : "RO");
         reply.simple(spec.has(CommandFlag.WRITE) ? "update" : "access");
-        describeSearch(reply, keys);
-        reply.bulk("find_keys");
-        reply.map(2);
-        reply.field("type", "range");
-        reply.bulk("spec");
-        reply.map(3);
-        reply.field("lastkey", keys.isByKeyword() || keys.last() < 0 ? -1 : keys.last() - keys.first());
-        reply.field("keystep", keys.isByKeyword() ? 1 : keys.step());
-        reply.field("limit", keys.isByKeyword() ? 2 : 0);
+        if (keyword.isEmpty()) {
+            beginSpecification(reply, "begin_search", "index", 1);
+            reply.field("index", index);
+        } else {
+            beginSpecification(reply, "begin_search", "keyword", 2);
+            reply.field("keyword", keyword);
+            reply.field("startfrom", index);
+        }
     }
 
-    private static void describeSearch(Reply reply, KeySpec keys) {
-        reply.bulk("begin_search");
+    private static void describeRange(Reply reply, int last, int step, int limit) {
+        beginSpecification(reply, "find_keys", "range", 3);
+        reply.field("lastkey", last);
+        reply.field("keystep", step);
+        reply.field("limit", limit);
+    }
+
+    private static void beginSpecification(Reply reply, String name, String type, int fields) {
+        reply.bulk(name);
         reply.map(2);
-        if (keys.isByKeyword()) {
-            reply.field("type", "keyword");
-            reply.bulk("spec");
-            reply.map(2);
-            reply.field("keyword", keys.keyword());
-            reply.field("startfrom", 1);
-        } else {
-            reply.field("type", "index");
-            reply.bulk("spec");
-            reply.map(1);
-            reply.field("index", keys.first());
-        }
+        reply.field("type", type);
+        reply.bulk("spec");
+        reply.map(fields);
     }
 
     private void docs(Call call) {
@@ -232,7 +256,8 @@ final class CommandCommands {
             throw Call.error("Invalid number of arguments specified for command");
         }
         List<Integer> found = keys(keys, call.arguments(), 2);
-        if (found.isEmpty()) {
+        // A script may have no keys.
+        if (found.isEmpty() && !wanted.spec().family().group().equals("scripting")) {
             throw Call.error("Invalid arguments specified for command");
         }
         RespArguments arguments = call.arguments();
@@ -243,7 +268,7 @@ final class CommandCommands {
     }
 
     /**
-     * Which arguments are keys.
+     * Which arguments are keys; none if their number is not valid.
      *
      * @param name the argument that is the name of the command
      */
@@ -261,9 +286,38 @@ final class CommandCommands {
             last = keyword + (count - first) / 2;
         }
         List<Integer> found = new ArrayList<>();
-        for (int i = first; keys.any() && i <= last; i += Math.max(1, keys.step())) {
+        for (int i = first; first > name && i <= last; i += Math.max(1, keys.step())) {
             found.add(i);
         }
+        int counter = name + keys.countAt();
+        if (counter > name && counter < count) {
+            long address = arguments.address(counter);
+            int length = arguments.length(counter);
+            long counted = RespText.isLong(address, length) ? RespText.toLong(address, length) : 0;
+            if (counted < 1 || counted >= count - counter) {
+                return List.of();
+            }
+            IntStream.rangeClosed(counter + 1, counter + (int) counted).forEach(found::add);
+        }
+        if (keys.optionsAt() > 0) {
+            addDestination(found, arguments, name + keys.optionsAt());
+        }
         return found;
+    }
+
+    /** The last destination counts. */
+    private static void addDestination(List<Integer> found, RespArguments arguments, int from) {
+        int destination = 0;
+        for (int i = from; i + 1 < arguments.count(); i++) {
+            if (arguments.is(i, "STORE") || arguments.is(i, "STOREDIST")) {
+                destination = ++i;
+            } else if (arguments.is(i, "BY") || arguments.is(i, "GET")) {
+                // A pattern can be any word.
+                i++;
+            }
+        }
+        if (destination > 0) {
+            found.add(destination);
+        }
     }
 }
