@@ -32,6 +32,8 @@ public interface Family {
     enum Kind {
         QUEUE,
         ROOM,
+        /** A key has become a list or a sorted set. Further items are not reported while it exists. */
+        KEY,
         /** A record was changed or removed. */
         RECORD,
         /** The shard has another placement; there is no name. */

@@ -4,6 +4,7 @@ import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValues;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.protocol.memory.Memory;
+import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.state.Sample;
 
 /**
@@ -37,6 +38,8 @@ public final class Entry {
 
     private static final int HAS_DEADLINE = 1;
     private static final int LARGE = 2;
+    private static final int TYPE_SHIFT = 2;
+    private static final int TYPE_MASK = 7 << TYPE_SHIFT;
     private static final long VERSION_MASK = 0xffff_ffff_ffffL;
 
     private Entry() {}
@@ -48,6 +51,15 @@ public final class Entry {
     /** The key's address. */
     public static long key(long entry) {
         return entry + HEADER_BYTES + ((flags(entry) & HAS_DEADLINE) != 0 ? 8 : 0);
+    }
+
+    public static ValueType type(long entry) {
+        return ValueType.ofCode((flags(entry) & TYPE_MASK) >>> TYPE_SHIFT);
+    }
+
+    /** Whether it is no collection. The methods for values are for strings; {@code Items} reads a collection. */
+    public static boolean isString(long entry) {
+        return (flags(entry) & TYPE_MASK) == 0;
     }
 
     public static int valueLength(long entry) {

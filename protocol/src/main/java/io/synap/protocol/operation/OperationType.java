@@ -37,6 +37,9 @@ public final class OperationType {
     /** Load the pieces. The argument is the lowest sequence that the shard has afterwards. */
     public static final byte MOVE_LOAD = 14;
 
+    /** Change a hash, list, set or sorted set, see {@link CollectionWriter}. */
+    public static final byte COLLECTION = 15;
+
     /** The first of the operations on queues, see QueueOperation. */
     public static final byte QUEUE_FIRST = 16;
     /** Create a queue or change its settings. */
@@ -154,6 +157,12 @@ public final class OperationType {
     /** A piece of a shard that arrives. */
     public static final byte PIECE_ITEM = 123;
 
+    /** A small collection. */
+    public static final byte PACKED_ITEM = 124;
+
+    /** A part of a large collection. */
+    public static final byte TREE_ITEM = 125;
+
     private OperationType() {}
 
     /** Whether it belongs to the move of a shard: an operation or an item of an image. */
@@ -163,12 +172,12 @@ public final class OperationType {
 
     /** Whether it is an operation, so it may be in the log. */
     public static boolean isOperation(byte type) {
-        return (type >= SET && type <= MOVE_LOAD) || (type >= QUEUE_FIRST && type < IMAGE_FIRST);
+        return (type >= SET && type <= COLLECTION) || (type >= QUEUE_FIRST && type < IMAGE_FIRST);
     }
 
     /** Whether it is an operation on keys. */
     public static boolean isOfKeys(byte type) {
-        return type < ADVANCE || type == TAKE;
+        return type < ADVANCE || type == TAKE || type == COLLECTION;
     }
 
     /** Whether it is an operation on a queue. */

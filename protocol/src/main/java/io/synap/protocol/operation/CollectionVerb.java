@@ -1,0 +1,32 @@
+package io.synap.protocol.operation;
+
+import io.synap.protocol.memory.Memory;
+
+/** What an operation does to a collection, see {@link CollectionWriter}. The order is part of the on-disk format. */
+public enum CollectionVerb {
+    PUT,
+    PUSH_FIRST,
+    INSERT,
+    SET,
+    REMOVE,
+    REMOVE_RANGES,
+    EXPIRE,
+    COPY;
+
+    private static final CollectionVerb[] ALL = values();
+
+    /** The verb of an operation of the type {@link OperationType#COLLECTION}. */
+    public static CollectionVerb of(long operation) {
+        return ALL[Memory.getByte(EncodedOperation.value(operation))];
+    }
+
+    @SuppressWarnings("EnumOrdinal") // The order is fixed.
+    int code() {
+        return ordinal();
+    }
+
+    /** Whether it never needs memory. */
+    public boolean removes() {
+        return this == REMOVE || this == REMOVE_RANGES;
+    }
+}
