@@ -2,6 +2,7 @@ package io.synap.server.family;
 
 import io.synap.server.account.Accounts;
 import io.synap.server.call.CallLimits;
+import io.synap.server.call.RedisCommands;
 import io.synap.server.call.logs.LogService;
 import io.synap.server.call.pubsub.ChannelLimits;
 import io.synap.server.call.stream.LiveRooms;
@@ -32,6 +33,7 @@ import io.synap.server.topic.TopicLimits;
  * @param clients the connections over HTTP
  * @param accounts users, API keys and roles
  * @param reports is told the results of long operations of log analysis
+ * @param redis the handlers of collections and scripts
  */
 public record Services(
         Node node,
@@ -49,4 +51,5 @@ public record Services(
         HttpClients clients,
         Accounts accounts,
         LogService logs,
-        Completions.Reports reports) {}
+        Completions.Reports reports,
+        RedisCommands.Source redis) {}

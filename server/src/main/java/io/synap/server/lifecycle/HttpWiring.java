@@ -81,7 +81,7 @@ final class HttpWiring implements Admin {
     private final Telemetry telemetry;
     private final ChangeFeed changes;
     private final PubSub pubSub;
-    private final @Nullable RespServer resp;
+    private final RespServer resp;
     private final ReplicationAdmin replication;
     private final @Nullable ClusterAdmin cluster;
 
@@ -92,7 +92,7 @@ final class HttpWiring implements Admin {
             Telemetry telemetry,
             ChangeFeed changes,
             PubSub pubSub,
-            @Nullable RespServer resp,
+            RespServer resp,
             ReplicationAdmin replication,
             @Nullable Group group) {
         this.replication = replication;
@@ -131,7 +131,8 @@ final class HttpWiring implements Admin {
                 new HttpClients(storage.node()),
                 accounts,
                 logs,
-                completions::ended);
+                completions::ended,
+                resp.commands());
     }
 
     HttpEdge.Setup setup(Services services, ListenerTls tls, PeerTls peers, Tracing tracing) {
@@ -364,9 +365,6 @@ final class HttpWiring implements Admin {
 
     @Override
     public List<Map<String, Object>> slowLog() {
-        if (resp == null) {
-            return List.of();
-        }
         return resp.slowLog().latest(Long.MAX_VALUE).stream()
                 .map(each -> facts(
                         "id", each.id(),
@@ -380,9 +378,7 @@ final class HttpWiring implements Admin {
 
     @Override
     public void resetSlowLog() {
-        if (resp != null) {
-            resp.slowLog().clear();
-        }
+        resp.slowLog().clear();
     }
 
     private static Map<String, Object> facts(Object... namesAndValues) {
@@ -409,12 +405,8 @@ final class HttpWiring implements Admin {
 
     @Override
     public List<Map<String, Object>> clients() {
-        RespServer edge = resp;
-        if (edge == null) {
-            return List.of();
-        }
         List<Map<String, Object>> clients = new ArrayList<>();
-        for (ConnectedClient each : edge.clients(System.currentTimeMillis())) {
+        for (ConnectedClient each : resp.clients(System.currentTimeMillis())) {
             clients.add(facts(
                     "protocol", "resp",
                     "id", each.id(),

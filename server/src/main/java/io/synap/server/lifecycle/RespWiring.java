@@ -49,7 +49,9 @@ final class RespWiring implements RespAdmin {
     }
 
     static RespSettings settings(SynapConfig config) throws IOException {
-        EventLoops.makeRoom(config);
+        if (config.resp().enabled()) {
+            EventLoops.makeRoom(config);
+        }
         RespLimits limits = new RespLimits(
                 config.limits().argumentsMax(),
                 Math.toIntExact(config.limits().valueBytesMax()),

@@ -228,25 +228,26 @@ public final class SynapServer {
                 ReplicationWiring.create(config, live, storage, opened, tls.peers(), this::clientPorts, this::restart);
         replication = copies;
         telemetry.add(new ReplicationMetrics(copies));
+        // Other transports use its handlers, also if its port is off.
+        RespServer edge = new RespServer(
+                vertx,
+                RespWiring.settings(config),
+                tls.resp(),
+                config.tls().resp() ? tls.peers() : PeerTls.NONE,
+                storage.node(),
+                control,
+                pubSub,
+                new RespWiring(live, operations, telemetry, opened, copies),
+                () -> new RespMetricsWiring(telemetry, tracing.tracing()));
+        live.onChange(changed -> edge.change(RespWiring.tuning(changed.resp())));
         if (config.resp().enabled()) {
-            RespServer edge = new RespServer(
-                    vertx,
-                    RespWiring.settings(config),
-                    tls.resp(),
-                    config.tls().resp() ? tls.peers() : PeerTls.NONE,
-                    storage.node(),
-                    control,
-                    pubSub,
-                    new RespWiring(live, operations, telemetry, opened, copies),
-                    () -> new RespMetricsWiring(telemetry, tracing.tracing()));
             resp = edge;
-            live.onChange(changed -> edge.change(RespWiring.tuning(changed.resp())));
             respPort = Edges.await(
                     edge.start(), "resp", config.resp().host(), config.resp().port());
         }
         Group group = ClusterWiring.group(config);
         HttpWiring wiring =
-                new HttpWiring(config, storage, operations, telemetry, changes, pubSub, resp, copies, group);
+                new HttpWiring(config, storage, operations, telemetry, changes, pubSub, edge, copies, group);
         services = wiring.services(control, opened, rooms.live(), rooms.completions(), logs.service());
         logs.open(services, events, vertx, group != null);
         if (config.http().enabled()) {

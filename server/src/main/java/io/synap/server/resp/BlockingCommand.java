@@ -51,6 +51,10 @@ final class BlockingCommand {
         if (attempt.answer(call.reply(), false)) {
             return;
         }
+        if (!call.hasConnection()) {
+            answerLast(attempt, call.reply());
+            return;
+        }
         BlockingCommand blocking = new BlockingCommand(call, kind, names, attempt);
         // A message may have arrived before the waiter was added.
         if (attempt.answer(call.reply(), false)) {

@@ -34,7 +34,7 @@ final class Call {
     private final KvCommands kv;
     private final QueueReceiver receiver;
     private RespArguments arguments = new RespArguments();
-    private @Nullable RespConnection connection;
+    private @Nullable Caller caller;
     private String name = "";
     private boolean postponed;
     private @Nullable Progress progress;
@@ -69,17 +69,17 @@ final class Call {
         }
     }
 
-    void begin(RespConnection caller, RespArguments commandArguments, Command command) {
-        allowed = AllowedNames.of(command.spec(), caller.client().identity().rights());
+    void begin(Caller from, RespArguments commandArguments, Command command) {
+        allowed = AllowedNames.of(command.spec(), from.client().identity().rights());
         String commandName = command.lowerName();
-        connection = caller;
+        caller = from;
         arguments = commandArguments;
         name = commandName;
         postponed = false;
-        progress = caller.input().progress();
+        progress = from.progress();
         missed = false;
         named = 0;
-        caller.client().executing(commandName);
+        from.client().executing(commandName);
     }
 
     RespLoop loop() {
@@ -106,8 +106,20 @@ final class Call {
         return kv.access();
     }
 
+    Caller caller() {
+        return Objects.requireNonNull(caller);
+    }
+
+    boolean hasConnection() {
+        return caller instanceof RespConnection;
+    }
+
+    /** @throws SynapException NOT_SUPPORTED if the client uses another transport */
     RespConnection connection() {
-        return Objects.requireNonNull(connection);
+        if (caller instanceof RespConnection connection) {
+            return connection;
+        }
+        throw new SynapException(ErrorCode.NOT_SUPPORTED, "'" + name + "' needs a connection of the Redis protocol");
     }
 
     RespArguments arguments() {
@@ -122,7 +134,7 @@ final class Call {
     /** Sets the full name of a subcommand. */
     void name(String full) {
         name = full;
-        connection().client().executing(full);
+        caller().client().executing(full);
     }
 
     int count() {
@@ -268,7 +280,7 @@ final class Call {
     boolean hasLogSpace(long bytes) {
         postponed = !access().hasLogSpace(bytes);
         if (postponed) {
-            connection().stops().awaitLog();
+            caller().awaitLog();
         }
         return !postponed;
     }
@@ -280,7 +292,7 @@ final class Call {
     boolean isSliceOver(int steps) {
         postponed = progress().isSliceOver(steps);
         if (postponed) {
-            connection().stops().awaitTurn();
+            caller().awaitTurn();
         }
         return postponed;
     }
@@ -335,13 +347,17 @@ final class Call {
      * @throws SynapException if the client has subscriptions and uses RESP2
      */
     void requireNotSubscribed() {
-        if (connection().client().isSubscriberMode()) {
+        if (caller().client().isSubscriberMode()) {
             throw error("Can't execute '" + name
                     + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
         }
     }
 
     SynapException arity() {
+        return arity(name);
+    }
+
+    static SynapException arity(String name) {
         return new SynapException(ErrorCode.WRONG_ARITY, "wrong number of arguments for '" + name + "' command");
     }
 

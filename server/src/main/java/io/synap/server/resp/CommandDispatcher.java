@@ -196,12 +196,16 @@ final class CommandDispatcher {
             connection.stops().awaitShard();
             return true;
         }
-        if (command.writes()
-                && !access.hasLogSpace(arguments.bytesFrom(1) + (long) OPERATION_OVERHEAD_BYTES * arguments.count())) {
+        if (command.writes() && !access.hasLogSpace(logBytes(arguments))) {
             connection.stops().awaitLog();
             return true;
         }
         return false;
+    }
+
+    /** The space that the log must have before a command that writes. */
+    static long logBytes(RespArguments arguments) {
+        return arguments.bytesFrom(1) + (long) OPERATION_OVERHEAD_BYTES * arguments.count();
     }
 
     private void endProgress(RespConnection connection) {

@@ -16,7 +16,7 @@ final class KeysCommand {
     private static final int STEPS_PER_LOOK = 4;
 
     private final RespLoop loop;
-    private final RespConnection connection;
+    private final Caller connection;
     private final Reply gathered;
     private final KeyCollector collector;
     private final Suspension suspension;
@@ -28,7 +28,7 @@ final class KeysCommand {
 
     private KeysCommand(Call call) {
         this.loop = call.loop();
-        this.connection = call.connection();
+        this.connection = call.caller();
         this.gathered = loop.newReply(call.reply().isResp3());
         this.suspension = connection.suspend();
         this.arguments = SlowLog.cut(call.arguments());

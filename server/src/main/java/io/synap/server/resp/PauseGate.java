@@ -1,6 +1,6 @@
 package io.synap.server.resp;
 
-import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.EventExecutor;
 import io.synap.server.node.Access;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class PauseGate {
     private final RespShared shared;
     private final Access access;
-    private final EventLoop eventLoop;
+    private final EventExecutor eventLoop;
     /** In order of arrival. */
     private final Set<RespConnection> waiting = new LinkedHashSet<>();
 
@@ -23,7 +23,7 @@ final class PauseGate {
     private @Nullable Future<?> timer;
 
     /** @param access has the time of the event loop */
-    PauseGate(RespShared shared, Access access, EventLoop eventLoop) {
+    PauseGate(RespShared shared, Access access, EventExecutor eventLoop) {
         this.shared = shared;
         this.access = access;
         this.eventLoop = eventLoop;

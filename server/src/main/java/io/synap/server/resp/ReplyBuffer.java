@@ -170,6 +170,18 @@ abstract sealed class ReplyBuffer permits Reply {
         return taken;
     }
 
+    /** Copies everything to the heap, and drops it here. */
+    byte[] toArray() {
+        byte[] all = new byte[Math.toIntExact(bytes())];
+        int filled = 0;
+        for (ReplyPart part : take()) {
+            part.copyTo(all, filled);
+            filled += (int) part.bytes();
+            part.release();
+        }
+        return all;
+    }
+
     /** Drops everything. */
     void discard() {
         releaseSegment();

@@ -2,6 +2,8 @@ package io.synap.server.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.synap.engine.memory.LargeValue;
+import io.synap.protocol.memory.Memory;
+import java.lang.foreign.Arena;
 
 /** A part of the output of one connection. Its last owner releases it. */
 sealed interface ReplyPart {
@@ -9,6 +11,8 @@ sealed interface ReplyPart {
     long bytes();
 
     void release();
+
+    void copyTo(byte[] target, int at);
 
     /** Bytes ready to be sent. */
     record Text(ByteBuf buffer) implements ReplyPart {
@@ -20,6 +24,11 @@ sealed interface ReplyPart {
         @Override
         public void release() {
             buffer.release();
+        }
+
+        @Override
+        public void copyTo(byte[] target, int at) {
+            buffer.getBytes(buffer.readerIndex(), target, at, buffer.readableBytes());
         }
     }
 
@@ -34,6 +43,15 @@ sealed interface ReplyPart {
         public void release() {
             value.close();
             budget.give(length);
+        }
+
+        @Override
+        public void copyTo(byte[] target, int at) {
+            try (Arena arena = Arena.ofConfined()) {
+                long copy = arena.allocate(length).address();
+                value.copy(from, length, copy);
+                Memory.copy(copy, target, at, length);
+            }
         }
     }
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The connection of one client: input that is not executed, output that is not sent, and whether to read more. Confined to
  * its event loop, except where noted. An idle connection holds no buffer.
  */
-final class RespConnection extends HalfCloseHandler {
+final class RespConnection extends HalfCloseHandler implements Caller {
     private final RespLoop loop;
     private final ChannelHandlerContext context;
     private final ClientState client;
@@ -38,11 +38,13 @@ final class RespConnection extends HalfCloseHandler {
                 new ConnectionInput(this, new RequestBuffer(context.alloc(), buffers::trustedBytes, requestBytesMax));
     }
 
-    ClientState client() {
+    @Override
+    public ClientState client() {
         return client;
     }
 
-    RespLoop loop() {
+    @Override
+    public RespLoop loop() {
         return loop;
     }
 
@@ -58,13 +60,29 @@ final class RespConnection extends HalfCloseHandler {
         return stops;
     }
 
-    boolean isClosing() {
+    @Override
+    public boolean isClosing() {
         return stops.has(ConnectionStops.CLOSING);
     }
 
-    /** Stops after the current command, until it is answered. */
-    Suspension suspend() {
+    @Override
+    public Suspension suspend() {
         return stops.suspend();
+    }
+
+    @Override
+    public @Nullable Progress progress() {
+        return input.progress();
+    }
+
+    @Override
+    public void awaitLog() {
+        stops.awaitLog();
+    }
+
+    @Override
+    public void awaitTurn() {
+        stops.awaitTurn();
     }
 
     // Input
@@ -214,13 +232,8 @@ final class RespConnection extends HalfCloseHandler {
         updateReading();
     }
 
-    /**
-     * Lets an attempt answer the suspended command.
-     *
-     * @param awaited the log position that must be synced before the answer is sent; 0 for none
-     * @return whether the command does not wait any more
-     */
-    boolean answer(Suspension answered, long awaited, BlockingCommand.Attempt attempt) {
+    @Override
+    public boolean answer(Suspension answered, long awaited, BlockingCommand.Attempt attempt) {
         if (isClosing() || stops.suspension() != answered) {
             return true;
         }
@@ -366,12 +379,8 @@ final class RespConnection extends HalfCloseHandler {
         }
     }
 
-    /**
-     * Sets the size of a reply that is still being collected; 0 when it is complete.
-     *
-     * @throws BufferLimitException if the buffers of all connections take too much memory
-     */
-    void gathered(long bytes) {
+    @Override
+    public void gathered(long bytes) {
         buffers.gathered(bytes);
         account();
     }
@@ -411,8 +420,8 @@ final class RespConnection extends HalfCloseHandler {
         failed(cause);
     }
 
-    /** Closes the connection after an error that it cannot recover from. */
-    void failed(Throwable cause) {
+    @Override
+    public void failed(Throwable cause) {
         ConnectionFaults.note(this, cause);
         abort();
     }

@@ -1,7 +1,7 @@
 package io.synap.server.resp;
 
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
@@ -21,6 +21,7 @@ import io.synap.server.security.Identity;
 import io.synap.server.socket.TimeSlices;
 import io.synap.server.tracing.RequestSpan;
 import io.synap.server.tracing.Tracing;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +38,7 @@ final class RespLoop {
 
     private final RespShared shared;
     private final RespSettings settings;
-    private final EventLoop eventLoop;
+    private final EventExecutor eventLoop;
     private final Access access;
     private final PubSubLoop pubSub;
     private final PushEncoder pushes = new PushEncoder();
@@ -52,7 +53,11 @@ final class RespLoop {
     private final SlowCommandTimer slow;
     private final PauseGate pauses;
     private final Tracing tracing;
-    private final LeaderTunnels tunnels;
+    /** Null on an event loop of another transport, which has no connections. */
+    private final @Nullable LeaderTunnels tunnels;
+
+    private final Call call;
+    private final CommandTable commands;
 
     private long commandCount;
     /** The log position of the last write that belongs to a connection's client. */
@@ -64,17 +69,17 @@ final class RespLoop {
 
     RespLoop(
             RespShared shared,
-            EventLoop eventLoop,
+            EventExecutor eventLoop,
+            Access access,
             ByteBufAllocator allocator,
             CommandMetrics metrics,
-            LeaderTunnels tunnels) {
+            @Nullable LeaderTunnels tunnels) {
         this.shared = shared;
         this.settings = shared.settings();
         this.eventLoop = eventLoop;
         this.metrics = metrics;
         this.tunnels = tunnels;
-        this.access = shared.node().newAccess();
-        access.gatherOn(eventLoop);
+        this.access = access;
         this.pubSub = shared.pubSub().loop(eventLoop);
         this.gate = new SyncGate(shared.node(), eventLoop);
         this.replicas = new ReplicaGate(shared.node(), eventLoop);
@@ -84,8 +89,9 @@ final class RespLoop {
         this.fastPath = new FastPath(access, shared.control(), reply, metrics, settings);
         this.parsers = new ParserPool(settings.limits());
         this.slow = new SlowCommandTimer(shared, settings.limits());
-        Call call = new Call(this, reply, new KvCommands(access), newReceiver());
-        this.dispatcher = new CommandDispatcher(this, CommandTable.create(shared, reply, access, metrics), call);
+        this.call = new Call(this, reply, new KvCommands(access), newReceiver());
+        this.commands = CommandTable.create(shared, reply, access, metrics);
+        this.dispatcher = new CommandDispatcher(this, commands, call);
         this.connections = new OpenConnections(this);
     }
 
@@ -113,12 +119,20 @@ final class RespLoop {
         return settings;
     }
 
-    EventLoop eventLoop() {
+    EventExecutor eventLoop() {
         return eventLoop;
     }
 
     Access access() {
         return access;
+    }
+
+    Call call() {
+        return call;
+    }
+
+    CommandTable commands() {
+        return commands;
     }
 
     PubSubLoop pubSub() {
@@ -139,7 +153,7 @@ final class RespLoop {
 
     /** Passes on connections to the leader of the cluster. */
     LeaderTunnels tunnels() {
-        return tunnels;
+        return Objects.requireNonNull(tunnels);
     }
 
     PauseGate pauses() {

@@ -1,5 +1,6 @@
 package io.synap.server.resp;
 
+import io.synap.server.call.RedisCommands;
 import io.synap.server.command.AccessControl;
 import io.synap.server.node.BufferBudget;
 import io.synap.server.node.Node;
@@ -59,6 +60,11 @@ public final class RespServer {
                     deployment = id;
                     return shared.port();
                 });
+    }
+
+    /** Its handlers for other transports. They work without {@link #start}. */
+    public RedisCommands.Source commands() {
+        return (access, loop, replyBytesMax) -> new LocalCommands(shared, metrics.get(), access, loop, replyBytesMax);
     }
 
     /** Stops listening and closes all connections. */

@@ -10,6 +10,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.WriteBufferWaterMark;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.server.node.Access;
 import io.synap.server.socket.HalfCloseHandler;
 import io.synap.server.socket.TcpKeepAlive;
 import io.synap.server.socket.TimeSlices;
@@ -54,7 +55,9 @@ final class RespVerticle extends AbstractVerticle {
     public void start(Promise<Void> started) {
         ContextInternal own = (ContextInternal) context;
         LeaderTunnels tunnels = new LeaderTunnels(shared.node(), vertx, own, peers);
-        RespLoop mine = new RespLoop(shared, own.nettyEventLoop(), ByteBufAllocator.DEFAULT, metrics, tunnels);
+        Access access = shared.node().newAccess();
+        access.gatherOn(own.nettyEventLoop());
+        RespLoop mine = new RespLoop(shared, own.nettyEventLoop(), access, ByteBufAllocator.DEFAULT, metrics, tunnels);
         loop = mine;
         shared.loops().add(mine);
         NetServerOptions options = new NetServerOptions().setTcpNoDelay(true).setAcceptBacklog(BACKLOG);

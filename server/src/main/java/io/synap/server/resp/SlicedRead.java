@@ -39,7 +39,7 @@ final class SlicedRead {
     }
 
     private final RespLoop loop;
-    private final RespConnection connection;
+    private final Caller connection;
     private final RoomReader reader;
     private final boolean resp3;
     /** Whether the reply contains the names of the rooms. */
@@ -55,7 +55,7 @@ final class SlicedRead {
 
     SlicedRead(Call call, RoomReader reader, boolean named) {
         this.loop = call.loop();
-        this.connection = call.connection();
+        this.connection = call.caller();
         this.reader = reader;
         this.resp3 = call.reply().isResp3();
         this.named = named;

@@ -91,7 +91,7 @@ final class SlowCommandTimer {
     }
 
     /** Reports the total time of a command that was executed in slices. */
-    void ended(RespConnection connection, long nanos, List<byte[]> arguments) {
+    void ended(Caller connection, long nanos, List<byte[]> arguments) {
         tuning = shared.tuning();
         limitNanos = tuning.slowMicros() * 1000L;
         if (isSlow(nanos)) {
@@ -118,7 +118,7 @@ final class SlowCommandTimer {
         log(connection, nanos, arguments);
     }
 
-    private void log(RespConnection connection, long nanos, List<byte[]> arguments) {
+    private void log(Caller connection, long nanos, List<byte[]> arguments) {
         shared.slowLog()
                 .add(shared.node().clock().millis(), nanos, arguments, connection.client(), tuning.slowEntriesMax());
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * noted. Only the first answer counts, and none after the connection has closed.
  */
 final class Suspension {
-    private final RespConnection connection;
+    private final Caller connection;
     private final EventExecutor eventLoop;
     private @Nullable Future<?> timer;
     private @Nullable Runnable whenOver;
@@ -21,7 +21,7 @@ final class Suspension {
 
     private boolean answersItself;
 
-    Suspension(RespConnection connection, EventExecutor eventLoop) {
+    Suspension(Caller connection, EventExecutor eventLoop) {
         this.connection = connection;
         this.eventLoop = eventLoop;
     }

@@ -36,6 +36,7 @@ import io.synap.server.pubsub.PubSub;
 import io.synap.server.pubsub.PubSubLimits;
 import io.synap.server.pubsub.PubSubMeter;
 import io.synap.server.queue.QueueLimits;
+import io.synap.server.resp.RespTestServer;
 import io.synap.server.security.AuditLog;
 import io.synap.server.sse.SseLimits;
 import io.synap.server.sse.SseMetrics;
@@ -270,7 +271,8 @@ final class RunningServer implements AutoCloseable {
                 new HttpClients(node),
                 TestAccounts.of(node),
                 logs.service(),
-                (by, subject, data, error) -> {});
+                (by, subject, data, error) -> {},
+                RespTestServer.commands(node, control, pubSub));
     }
 
     static Engine newEngine() {

@@ -10,6 +10,7 @@ import io.synap.server.LateMajority;
 import io.synap.server.TestLoops;
 import io.synap.server.account.Accounts;
 import io.synap.server.account.TestAccounts;
+import io.synap.server.call.RedisCommands;
 import io.synap.server.command.AccessControl;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.RedisConfig;
@@ -40,7 +41,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A server of the Redis protocol on a free port, with its own node. */
-final class RespTestServer implements AutoCloseable {
+public final class RespTestServer implements AutoCloseable {
     /** When all snapshots are complete: in the year 2096, after every start. */
     static final long SNAPSHOT_MILLIS = 4_000_000_000_000L;
 
@@ -98,6 +99,18 @@ final class RespTestServer implements AutoCloseable {
                 changed.resp().slowlogEntriesMax())));
         live.onChange(changed -> node.notices().enable(changed.pubsub().notices()));
         port = join(server.start());
+    }
+
+    /** The handlers of the Redis protocol, for a server of another transport. */
+    public static RedisCommands.Source commands(Node node, AccessControl control, PubSub pubSub) {
+        RespShared shared = new RespShared(
+                RespSettings.defaults("127.0.0.1", 0, 1, VALUE_BYTES_MAX),
+                node,
+                control,
+                pubSub,
+                new FakeAdmin(new LiveSettings(SynapConfig.defaults()), TestAccounts.of(node)));
+        return (access, loop, bytesMax) ->
+                new LocalCommands(shared, new FakeMetrics(new AtomicInteger()), access, loop, bytesMax);
     }
 
     static RespTestServer start() {

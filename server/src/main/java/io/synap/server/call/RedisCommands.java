@@ -1,0 +1,32 @@
+package io.synap.server.call;
+
+import io.netty.util.concurrent.EventExecutor;
+import io.synap.server.command.AccessControl;
+import io.synap.server.node.Access;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The handlers of the Redis protocol, for clients of other transports. Confined to one event loop. The first of the arguments is
+ * the name of the command.
+ */
+public interface RedisCommands {
+    /** Creates them for an event loop. Thread-safe. */
+    interface Source {
+        /** @param replyBytesMax a longer reply is the error REPLY_TOO_LARGE */
+        RedisCommands on(Access access, EventExecutor loop, int replyBytesMax);
+    }
+
+    /**
+     * Executes a command that access control has admitted. A blocking command answers at once, as at its timeout.
+     *
+     * @return the reply in RESP3. It is complete unless the command continues in later turns of the event loop, which it never does
+     *     in a unit
+     * @throws io.synap.protocol.error.SynapException if the command is refused in this turn
+     * @throws LogFull if nothing has happened, because the log has no space
+     */
+    CompletableFuture<byte[]> execute(List<byte[]> arguments, AccessControl.Client client);
+
+    /** The arguments of a command that are keys. */
+    List<byte[]> keys(List<byte[]> arguments);
+}

@@ -1,0 +1,44 @@
+package io.synap.server.resp;
+
+import org.jspecify.annotations.Nullable;
+
+/** The client of a {@link Call}: a connection of the Redis protocol, or a request of another transport. Confined to its event loop. */
+interface Caller {
+    ClientState client();
+
+    RespLoop loop();
+
+    /** How far the earlier slices of the current command have got; null if there were none. */
+    @Nullable
+    Progress progress();
+
+    /** The current command is called again when the log has space. */
+    void awaitLog();
+
+    /** The current command is called again after other clients have had their turn. */
+    void awaitTurn();
+
+    /** Stops after the current command, until it is answered. */
+    Suspension suspend();
+
+    /**
+     * Lets an attempt answer the suspended command.
+     *
+     * @param awaited the log position that must be synced before the answer is sent; 0 for none
+     * @return whether the command does not wait any more
+     */
+    boolean answer(Suspension answered, long awaited, BlockingCommand.Attempt attempt);
+
+    /** Whether nobody waits for the reply. */
+    boolean isClosing();
+
+    /**
+     * Sets the size of a reply that is still being collected; 0 when it is complete.
+     *
+     * @throws BufferLimitException if the replies of all clients take too much memory
+     */
+    void gathered(long bytes);
+
+    /** Ends the command after an error that it cannot recover from. A connection is closed. */
+    void failed(Throwable cause);
+}
