@@ -145,7 +145,7 @@ public final class Engine implements StateMachine, AutoCloseable {
     public boolean tidy() {
         boolean more = false;
         for (Shard shard : shards) {
-            if (shard.tryLock()) {
+            if (shard.locking().tryLock()) {
                 try {
                     more |= shard.tidy();
                 } finally {

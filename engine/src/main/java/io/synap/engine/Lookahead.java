@@ -68,7 +68,7 @@ public final class Lookahead {
         long locked = 0;
         for (int i = 0; i < count; i++) {
             long bit = 1L << shards[i];
-            if ((locked & bit) == 0 && engine.shard(shards[i]).tryLock()) {
+            if ((locked & bit) == 0 && engine.shard(shards[i]).locking().tryLock()) {
                 locked |= bit;
             }
         }

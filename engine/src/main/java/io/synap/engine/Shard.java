@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * One of 64 parts of the state, with a separate order of changes. Confined to its lock, except for the lock's methods,
  * {@link #index} and the counts.
  *
- * <p>Threads hold the lock for about a microsecond per request. It is not reentrant, and nothing may block while it is
- * held. A thread that needs the locks of several shards takes them in the order of their indexes.
+ * <p>Threads hold the lock for about a microsecond per request, and nothing may block meanwhile. Only the server's units hold the
+ * locks of several shards, or hold them for longer.
  *
  * <p>Entries are identified by their address; see {@link Entry} for how long it is valid.
  */
@@ -46,7 +46,7 @@ public final class Shard {
         void ready(int shard, Family.Kind kind, byte[] name);
     }
 
-    private final SpinLock lock = new SpinLock();
+    private final ShardLock lock = new ShardLock();
     private final int index;
     private final int valueBytesMax;
     private final KeySpace keys;
@@ -130,14 +130,13 @@ public final class Shard {
         return moves.step();
     }
 
-    /** Takes the lock; spins at first, then parks. Not reentrant. */
+    /** Takes the lock; see {@link ShardLock}. */
     public void lock() {
         lock.lock();
     }
 
-    /** Takes the lock if it is free. */
-    public boolean tryLock() {
-        return lock.tryLock();
+    public ShardLock locking() {
+        return lock;
     }
 
     public void unlock() {

@@ -49,7 +49,7 @@ class LookaheadTest {
             taken.lock();
             Lookahead ahead = new Lookahead(store.engine);
             look(ahead, List.of("a", "b", "a", "c"));
-            assertThat(taken.tryLock()).isFalse();
+            assertThat(taken.locking().tryLock()).isFalse();
             taken.unlock();
             assertThat(freeLocks(store)).isEqualTo(Slots.SHARDS);
         }
@@ -77,7 +77,7 @@ class LookaheadTest {
         return IntStream.range(0, Slots.SHARDS)
                 .filter(i -> {
                     Shard shard = store.engine.shard(i);
-                    boolean free = shard.tryLock();
+                    boolean free = shard.locking().tryLock();
                     if (free) {
                         shard.unlock();
                     }

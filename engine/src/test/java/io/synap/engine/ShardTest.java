@@ -288,8 +288,8 @@ final class ShardTest {
             thread.join();
         }
         assertThat(store.get("k")).isEqualTo("300000");
-        assertThat(shard.tryLock()).isTrue();
-        assertThat(shard.tryLock()).isFalse();
+        assertThat(shard.locking().tryLock()).isTrue();
+        assertThat(shard.locking().tryLock()).isFalse();
         shard.unlock();
     }
 

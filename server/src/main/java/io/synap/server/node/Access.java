@@ -1,6 +1,7 @@
 package io.synap.server.node;
 
 import io.synap.engine.Shard;
+import io.synap.engine.ShardLock;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.protocol.error.ErrorCode;
@@ -9,9 +10,8 @@ import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
-import io.synap.replication.log.Journal;
-import io.synap.replication.log.RecordBuilder;
 import io.synap.server.limit.Limit;
+import io.synap.server.notify.BatchType;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -25,33 +25,30 @@ import org.jspecify.annotations.Nullable;
  * stop and continue after {@link #whenLogSpace}. At the end call {@link #endBatch}. The results may be sent to the client once
  * {@link Node#synced} has reached {@link #takeAwaited}.
  */
-public final class Access extends ShardReader {
+public final class Access extends ShardHolder {
     private static final int SCRATCH_KEPT_BYTES_MAX = 1024 * 1024;
     private static final long LOG_SPACE_SECONDS_MAX = 10;
 
-    private final @Nullable Journal log;
     private final Admission admission;
     private final Outcome outcome = new Outcome();
-    private final RecordBuilder record = new RecordBuilder();
     private final NativeBuffer scratch = new NativeBuffer(64 * 1024);
     private final ExpiredKeys expired = new ExpiredKeys();
     private final SessionWrites session;
     private final LogWaker waker;
-    private final LogSpace space;
 
     Access(Node node, Admission admission) {
         super(node);
-        this.log = node.log();
         this.admission = admission;
         this.waker = new LogWaker(log, node.repliesAwaitSync());
-        this.space = new LogSpace(log);
         this.session = new SessionWrites(node);
         tick();
     }
 
     /** Reads the clock for the operations that follow. Once per batch is enough. */
     public void tick() {
-        readClock();
+        if (!isInUnit()) {
+            readClock();
+        }
         admission.refresh();
     }
 
@@ -83,9 +80,9 @@ public final class Access extends ShardReader {
         return new SynapException(ErrorCode.NO_PERMISSION, "only the server writes to this room");
     }
 
-    /** Whether the log has space for operations of this total size. */
+    /** Whether the log has space for operations of this total size. A unit checks before it begins. */
     public boolean hasLogSpace(long bytes) {
-        return space.takes(bytes);
+        return isInUnit() || space.takes(bytes);
     }
 
     /** Makes sure that the log has space for one more operation than {@link #hasLogSpace} was called for. */
@@ -157,14 +154,20 @@ public final class Access extends ShardReader {
     Outcome writeTo(int index, long operation, ValueSink sink) {
         Shard shard = node.shard(index);
         if (isOfGroup(operation)) {
-            shard.lock();
+            acquire(shard);
         } else {
             var _ = lockServed(index);
         }
         try {
             node.ensureServing();
-            notices.apply(shard, operation, now, outcome, sink);
-            append(shard, operation);
+            if (isInUnit()) {
+                unit.ensureRoom(1, EncodedOperation.length(operation));
+                notices.begin(BatchType.EACH);
+                applyInUnit(shard, operation, sink, false);
+            } else {
+                notices.apply(shard, operation, now, outcome, sink);
+                append(shard, operation);
+            }
         } catch (SynapException rejected) {
             throw rejected;
         } catch (Throwable fault) {
@@ -182,10 +185,12 @@ public final class Access extends ShardReader {
     Outcome advance(int index, long itemsMax) {
         long proposed = expired.propose(itemsMax);
         Shard shard = node.shard(index);
-        shard.lock();
+        outcome.clear();
+        if (!shard.locking().lockUnless(ShardLock.LONG)) {
+            return outcome;
+        }
         try {
             if (!node.isServing() || !shard.isServed()) {
-                outcome.clear();
                 return outcome;
             }
             notices.apply(shard, proposed, now, outcome, log == null ? ValueSink.NONE : expired);
@@ -235,7 +240,7 @@ public final class Access extends ShardReader {
             if (onlyIfAllAbsent && batch.anyKey((key, length) -> findLocked(key, length) != 0)) {
                 return false;
             }
-            applyAll(batch);
+            applyAll(batch, unit.depth == 1);
             return true;
         } finally {
             unlock(shards);
@@ -268,73 +273,25 @@ public final class Access extends ShardReader {
         admission.admitRemoval();
     }
 
-    /**
-     * Locks every shard of a set, in order; bit i is shard i. {@link #unlock} must follow.
-     *
-     * @throws SynapException as {@link #ensureServed}; then no shard is locked
-     */
-    public void lock(long shards) {
-        ensureServed(shards);
-        lockAny(shards);
-        try {
-            ensureServed(shards);
-        } catch (SynapException moved) {
-            unlock(shards);
-            throw moved;
-        }
-    }
-
-    /**
-     * As {@link #lock}, for all shards of this group; returns them.
-     *
-     * @throws SynapException SHARD_MOVING if one of them is leaving
-     */
-    public long lockServed() {
-        long shards = node.groups().served();
-        lockAny(shards);
-        if (shards == node.groups().served() && !node.groups().isAnyLeaving()) {
-            return shards;
-        }
-        unlock(shards);
-        throw new SynapException(ErrorCode.SHARD_MOVING);
-    }
-
-    /** As {@link #lock}, wherever the shards are served. */
-    public void lockAny(long shards) {
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            node.shard(Long.numberOfTrailingZeros(rest)).lock();
-        }
-    }
-
-    public void unlock(long shards) {
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            int index = Long.numberOfTrailingZeros(rest);
-            progress.observe(index);
-            node.shard(index).unlock();
-        }
-    }
-
     /** Applies and logs operations whose shards are all locked by this access. */
     public void applyLocked(OperationBatch batch) {
         session.ensureNone();
         admission.admitOnDisk(batch);
-        applyAll(batch);
+        unit.locks.takeMore(batch.shards());
+        applyAll(batch, false);
     }
 
-    private void applyAll(OperationBatch batch) {
+    private void applyAll(OperationBatch batch, boolean stays) {
         node.ensureServing();
         ensureServed(batch.shards());
         hasChanged = true;
-        record.begin(now);
+        unit.ensureRoom(batch.count(), batch.bytes());
         notices.begin(batch.type());
-        int applied = 0;
         try {
             for (int i = 0; i < batch.count(); i++) {
                 long operation = batch.operation(i);
-                applied += applyLocked(Node.shardIndex(operation), operation);
+                applyInUnit(node.shardOf(operation), operation, ValueSink.NONE, stays);
             }
-            appendRecord(applied, batch.shards());
-            notices.commit(progress.seenLast());
         } catch (Throwable fault) {
             throw node.fault(fault);
         }
@@ -385,47 +342,35 @@ public final class Access extends ShardReader {
     /** Applies an operation without a key to a set of shards, all of which are locked; returns the sum of the outcomes. */
     private long applyToAll(long operation, long shards) {
         node.ensureServing();
-        record.begin(now);
-        int applied = 0;
         long sum = 0;
         for (long rest = shards; rest != 0; rest &= rest - 1) {
-            applied += applyLocked(Long.numberOfTrailingZeros(rest), operation);
+            applyInUnit(node.shard(Long.numberOfTrailingZeros(rest)), operation, ValueSink.NONE, false);
             sum += outcome.applied() ? outcome.number() : 0;
         }
-        appendRecord(applied, shards);
         return sum;
     }
 
-    private int applyLocked(int index, long operation) {
-        Shard shard = node.shard(index);
-        notices.applyNext(shard, operation, now, outcome, ValueSink.NONE);
-        if (!outcome.applied()) {
-            return 0;
-        }
-        record.add(index, shard.sequence(), operation, EncodedOperation.length(operation));
-        return 1;
-    }
-
-    private void appendRecord(int parts, long shards) {
-        if (log == null || parts == 0) {
-            return;
-        }
-        long position = log.append(record);
-        space.appended(record.bytes());
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            progress.wrote(Long.numberOfTrailingZeros(rest), position);
+    /** @param stays see {@link Unit#add} */
+    private void applyInUnit(Shard shard, long operation, ValueSink sink, boolean stays) {
+        notices.applyNext(shard, operation, now, outcome, sink);
+        if (outcome.applied()) {
+            unit.add(shard, operation, stays || log == null);
+        } else if (outcome.recalled()) {
+            progress.wroteBefore(shard.index());
         }
     }
 
     /** Ends a batch: wakes the log's writer for the appended operations, and releases a large scratch buffer. */
     public void endBatch() {
+        admission.settle(this);
         scratch.shrinkTo(SCRATCH_KEPT_BYTES_MAX);
         notices.endBatch();
         waker.endBatch(progress.last());
     }
 
-    /** See {@link LogWaker#gatherOn}. */
+    /** Makes this the access of an event loop. See {@link LogWaker#gatherOn}. */
     public void gatherOn(Executor loop) {
+        isPatient = false;
         waker.gatherOn(loop);
     }
 

@@ -36,6 +36,9 @@ final class Admission {
      */
     private static final int ROUNDS_MAX = 4;
 
+    /** How much a unit that has written may add beyond the limit, if nothing can be evicted for it. */
+    private static final long OVERDRAFT_BYTES_MAX = 64L << 20;
+
     private static final long NOTHING = Long.MIN_VALUE;
 
     private final @Nullable Journal log;
@@ -46,6 +49,9 @@ final class Admission {
     private long free = Long.MAX_VALUE;
     /** As {@link #free}, for everything except keys. */
     private long familiesFree = Long.MAX_VALUE;
+
+    /** What units have overdrawn since {@link #settle}. */
+    private long owed;
 
     Admission(Node node, Eviction eviction) {
         this.log = node.log();
@@ -100,7 +106,7 @@ final class Admission {
         }
         boolean ofKeys = isOfKeys(operation);
         if (!fits(need, ofKeys)) {
-            need = Math.max(0, growth(operation, access.now()));
+            need = Math.max(0, growth(operation, access));
             makeRoom(
                     need,
                     ofKeys,
@@ -177,14 +183,57 @@ final class Admission {
         if (free == NOTHING) {
             throw Limit.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
         }
+        if (access.isInUnit() && overdraws(need, ofKeys, access.unit)) {
+            free = Math.max(free, need);
+            familiesFree = Math.max(familiesFree, need);
+            return;
+        }
         if (!ofKeys && need > 0 && need > familiesFree) {
             throw Limit.MESSAGES_MEMORY.refuses(new SynapException(
                     ErrorCode.OUT_OF_MEMORY, "queues, rooms and topics have reached memory.messages_percent_max"));
         }
-        if (need > free && !eviction.makeRoom(need, free, spared, sparedLength, access) && need > 0) {
+        if (need > free
+                && (access.isInUnit() || !eviction.makeRoom(need, free, spared, sparedLength, access))
+                && need > 0) {
             throw Limit.MEMORY.refuses(new SynapException(ErrorCode.OUT_OF_MEMORY));
         }
         free = Math.max(free, need);
+    }
+
+    /**
+     * Whether a unit may use memory that is not free. Nothing is evicted within a unit, because its commands rely on what they have
+     * read; {@link #settle} does that later. A unit that has written continues, so that it does not stop halfway.
+     */
+    private boolean overdraws(long need, boolean ofKeys, Unit unit) {
+        if (fits(need, ofKeys)) {
+            return false;
+        }
+        if ((!ofKeys && need > familiesFree) || need - free > node.engine().evictableBytes(budget.policy())) {
+            if (unit.written == 0 || unit.overdraft + need > OVERDRAFT_BYTES_MAX) {
+                return false;
+            }
+            unit.overdraft += need;
+        }
+        owed += need;
+        return true;
+    }
+
+    /** Evicts keys for what units have overdrawn. */
+    void settle(Access access) {
+        if (owed == 0 || access.isInUnit()) {
+            return;
+        }
+        long need = owed;
+        owed = 0;
+        refresh();
+        try {
+            if (free < 0 && free != NOTHING) {
+                var _ = eviction.makeRoom(need, free + need, 0, 0, access);
+            }
+        } catch (SynapException refused) {
+            // The log is full, or the node does not write any more. The next batch tries again.
+            owed = need;
+        }
     }
 
     private long growth(OperationBatch batch, boolean onlyIfAllAbsent, Access access) {
@@ -193,16 +242,16 @@ final class Admission {
         }
         long growth = 0;
         for (int i = 0; i < batch.count(); i++) {
-            growth += growth(batch.operation(i), access.now());
+            growth += growth(batch.operation(i), access);
         }
         return Math.max(0, growth);
     }
 
-    private long growth(long operation, long now) {
+    private long growth(long operation, Access access) {
         Shard shard = node.shardOf(operation);
-        shard.lock();
+        access.acquire(shard);
         try {
-            return shard.growth(operation, now);
+            return shard.growth(operation, access.now());
         } finally {
             shard.unlock();
         }

@@ -14,7 +14,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * Deletes keys according to the eviction policy; each deletion is logged. Confined to the thread of its access. It
- * locks one shard at a time, so it must run before other shards are locked.
+ * locks one shard at a time, so it must run outside of units.
  */
 final class Eviction {
     /** The number of consecutive misses after which eviction stops, although there are keys. */
@@ -51,7 +51,7 @@ final class Eviction {
      */
     boolean makeRoom(long need, long free, long spared, int sparedLength, Access access) {
         EvictionPolicy policy = budget.policy();
-        if (need - free > evictableBytes(policy, spared, sparedLength, access.now())) {
+        if (need - free > evictableBytes(policy, spared, sparedLength, access)) {
             return false;
         }
         long freed = 0;
@@ -70,15 +70,15 @@ final class Eviction {
         return true;
     }
 
-    private long evictableBytes(EvictionPolicy policy, long spared, int sparedLength, long now) {
+    private long evictableBytes(EvictionPolicy policy, long spared, int sparedLength, Access access) {
         long bytes = node.engine().evictableBytes(policy);
         if (bytes == 0 || spared == 0) {
             return bytes;
         }
         Shard shard = node.shard(Slots.shardOf(spared, sparedLength));
-        shard.lock();
+        access.acquire(shard);
         try {
-            long entry = shard.peek(spared, sparedLength, now);
+            long entry = shard.peek(spared, sparedLength, access.now());
             boolean counts = entry != 0 && (policy != EvictionPolicy.VOLATILE_TTL || Entry.deadline(entry) != 0);
             return counts ? bytes - Entry.bytes(entry) : bytes;
         } finally {
@@ -90,7 +90,7 @@ final class Eviction {
             int index, long bits, EvictionPolicy policy, long spared, int sparedLength, Access access) {
         Shard shard = node.shard(index);
         long operation = 0;
-        shard.lock();
+        access.acquire(shard);
         try {
             long kept = spared == 0 ? 0 : shard.peek(spared, sparedLength, access.now());
             long entry = shard.evictionCandidate(policy, bits, kept, access.now());
@@ -119,6 +119,7 @@ final class Eviction {
             int index = (from + i) % Slots.SHARDS;
             Shard shard = node.shard(index);
             if (shard.isServed()
+                    && !shard.locking().isHeldLong()
                     && (policy == EvictionPolicy.VOLATILE_TTL ? shard.expiringKeyCount() : shard.keyCount()) > 0) {
                 return index;
             }

@@ -1,6 +1,7 @@
 package io.synap.server.node;
 
 import io.synap.engine.Shard;
+import io.synap.engine.ShardLock;
 import io.synap.protocol.Slots;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -90,10 +91,9 @@ public final class Expiry implements AutoCloseable {
 
     private boolean isDue(int index, long now) {
         Shard shard = node.shard(index);
-        if (!shard.isServed()) {
+        if (!shard.isServed() || !shard.locking().lockUnless(ShardLock.LONG)) {
             return false;
         }
-        shard.lock();
         try {
             long next = shard.nextDeadline();
             nextDeadline = Math.min(nextDeadline, next);

@@ -8,8 +8,10 @@ import io.synap.protocol.Slots;
 final class KeyScan {
     private final Node node;
     private final LogProgress progress;
+    private final ShardReader reader;
 
-    KeyScan(Node node, LogProgress progress) {
+    KeyScan(Node node, LogProgress progress, ShardReader reader) {
+        this.reader = reader;
         this.node = node;
         this.progress = progress;
     }
@@ -20,7 +22,7 @@ final class KeyScan {
         Shard shard = node.shard(index);
         long inner = 0;
         if (shard.isServed()) {
-            shard.lock();
+            reader.acquire(shard);
             try {
                 inner = shard.scan(cursor >>> 6, countHint, now, visitor);
                 progress.observe(index);
@@ -43,7 +45,7 @@ final class KeyScan {
             if (!shard.isServed()) {
                 continue;
             }
-            shard.lock();
+            reader.acquire(shard);
             try {
                 long entry = shard.randomEntry(random, now);
                 if (entry != 0) {

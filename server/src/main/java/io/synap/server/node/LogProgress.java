@@ -28,6 +28,23 @@ final class LogProgress {
         node.appended(shard, position);
     }
 
+    /** As {@link #wrote}, for a set of shards. */
+    void wroteAll(long shards, long position) {
+        for (long rest = shards; rest != 0; rest &= rest - 1) {
+            wrote(Long.numberOfTrailingZeros(rest), position);
+        }
+    }
+
+    /** As {@link #observe(int)}, for a set of shards. Returns the highest of {@link #seen}. */
+    long observeAll(long shards) {
+        long seen = 0;
+        for (long rest = gated ? shards : 0; rest != 0; rest &= rest - 1) {
+            seen = Math.max(seen, seen(Long.numberOfTrailingZeros(rest)));
+        }
+        awaited = Math.max(awaited, seen);
+        return seen;
+    }
+
     /** A repeated request is as durable as the first one, so its position is at least that of the shard. */
     void wroteBefore(int shard) {
         written = Math.max(written, node.appendedPosition(shard));
@@ -58,11 +75,6 @@ final class LogProgress {
     /** The log position that notifications of a shard must wait for; 0 for none. */
     long seen(int shard) {
         return gated ? node.appendedPosition(shard) : 0;
-    }
-
-    /** The same for the last written record. */
-    long seenLast() {
-        return gated ? written : 0;
     }
 
     long last() {

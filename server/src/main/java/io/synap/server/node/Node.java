@@ -47,6 +47,8 @@ public final class Node {
 
     private final Engine engine;
     private final Groups groups;
+    private final LongHolds holds;
+    private final UnitLocks replaying;
     private final @Nullable Journal log;
     private final boolean repliesAwaitSync;
     private final MemoryBudget budget;
@@ -92,6 +94,8 @@ public final class Node {
             RandomGenerator random) {
         this.engine = engine;
         this.groups = new Groups(engine);
+        this.holds = new LongHolds(engine);
+        this.replaying = new UnitLocks(this);
         this.log = log;
         this.repliesAwaitSync = repliesAwaitSync;
         this.budget = budget;
@@ -172,9 +176,7 @@ public final class Node {
                 evictedKeys.increment();
             }
         }
-        for (long rest = set; rest != 0; rest &= rest - 1) {
-            shards[Long.numberOfTrailingZeros(rest)].lock();
-        }
+        replaying.take(set, false, true);
         try {
             replayed.replay(record, shard -> shards[shard]);
             long position = Objects.requireNonNull(log).appendReplayed(record);
@@ -186,9 +188,7 @@ public final class Node {
             // The state is undefined: a part of the record may have been applied.
             throw fault(fault);
         } finally {
-            for (long rest = set; rest != 0; rest &= rest - 1) {
-                shards[Long.numberOfTrailingZeros(rest)].unlock();
-            }
+            replaying.release();
         }
         replayed.endBatch();
     }
@@ -231,6 +231,10 @@ public final class Node {
     /** Sets the replicas of this node, before clients are served. */
     public void copiedTo(Replicas all) {
         replicas = all;
+    }
+
+    public LongHolds holds() {
+        return holds;
     }
 
     public Engine engine() {

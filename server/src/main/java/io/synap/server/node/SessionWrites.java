@@ -65,7 +65,7 @@ final class SessionWrites {
         try {
             admission.admit(operation, access);
         } catch (SynapException full) {
-            if (!isRepeat(stamped)) {
+            if (!isRepeat(stamped, access)) {
                 throw full;
             }
         }
@@ -84,19 +84,19 @@ final class SessionWrites {
         try {
             admission.admit(operations, onlyIfAllAbsent, access);
         } catch (SynapException full) {
-            if (operations.count() == 0 || !isRepeat(stamped.operation(0))) {
+            if (operations.count() == 0 || !isRepeat(stamped.operation(0), access)) {
                 throw full;
             }
         }
     }
 
     /** Whether an operation was executed before. Locks its shard. */
-    private boolean isRepeat(long operation) {
+    private boolean isRepeat(long operation, Access access) {
         if (!EncodedOperation.has(operation, OperationFlags.IN_SESSION)) {
             return false;
         }
         Shard shard = node.shardOf(operation);
-        shard.lock();
+        access.acquire(shard);
         try {
             return shard.sessions().standing(operation) == Standing.DONE;
         } finally {

@@ -2,6 +2,7 @@ package io.synap.server.node;
 
 import io.synap.engine.Lookahead;
 import io.synap.engine.Shard;
+import io.synap.engine.ShardLock;
 import io.synap.engine.kv.EntryVisitor;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
@@ -16,10 +17,14 @@ import org.jspecify.annotations.Nullable;
  * <p>A reader locks one shard at a time: every {@code open…} and {@code peek…} must be followed by {@link #close}, in a
  * finally block.
  */
-public abstract sealed class ShardReader permits Access {
+public abstract sealed class ShardReader permits ShardHolder {
     final Node node;
     final LogProgress progress;
-    final NotificationRecorder notices;
+    Unit unit;
+    /** That of {@link #unit}. */
+    NotificationRecorder notices;
+    /** Whether the thread may wait for a shard that is held for long; an event loop may not. */
+    boolean isPatient = true;
     /** The time of the current batch. */
     long now;
 
@@ -43,8 +48,9 @@ public abstract sealed class ShardReader permits Access {
         this.node = node;
         this.time = new BatchTime(node.time());
         this.progress = new LogProgress(node);
-        this.keys = new KeyScan(node, progress);
-        this.notices = new NotificationRecorder(node.notices());
+        this.keys = new KeyScan(node, progress, this);
+        this.unit = new Unit(node);
+        this.notices = unit.notices;
     }
 
     void readClock() {
@@ -91,13 +97,39 @@ public abstract sealed class ShardReader permits Access {
         Shard shard = node.shard(index);
         while (true) {
             if (shard.isServed() && (barred & 1L << index) == 0) {
-                shard.lock();
+                acquire(shard);
                 if (shard.isServed()) {
                     return shard;
                 }
                 shard.unlock();
             }
             ensureServed(1L << index);
+        }
+    }
+
+    /**
+     * Locks a shard of the node; {@link Shard#unlock} must follow. A unit keeps the shard until its end.
+     *
+     * @throws ShardBusyException if a script holds it
+     */
+    final void acquire(Shard shard) {
+        if (unit.depth != 0) {
+            unit.locks.takeMore(1L << shard.index());
+        }
+        if (!shard.locking().lockUnless(isPatient ? Integer.MAX_VALUE : ShardLock.LONG)) {
+            throw node.holds().busy(shard.index());
+        }
+    }
+
+    /** Whether {@link Access#begin} was called, and not yet {@link Access#commit}. */
+    public boolean isInUnit() {
+        return unit.depth != 0;
+    }
+
+    /** Passes on the recorded notifications, unless a unit does so at its end. */
+    final void commitNotices(int shard) {
+        if (unit.depth == 0) {
+            notices.commit(progress.seen(shard));
         }
     }
 
@@ -159,9 +191,13 @@ public abstract sealed class ShardReader permits Access {
 
     /** As {@link #open}, for a shard by its index. One that is not served here is empty. */
     public Shard openAt(int index) {
-        Shard shard =
-                node.shard(index).isServed() ? node.shard(index) : node.engine().absent();
-        shard.lock();
+        Shard shard = node.shard(index);
+        if (shard.isServed()) {
+            acquire(shard);
+        } else {
+            shard = node.engine().absent();
+            shard.lock();
+        }
         return opened(shard);
     }
 
@@ -221,7 +257,7 @@ public abstract sealed class ShardReader permits Access {
     /** Whether a key exists. Locks its shard, without an effect on the key's access statistics. */
     boolean isPresent(long key, int keyLength) {
         Shard shard = node.shard(Slots.shardOf(key, keyLength));
-        shard.lock();
+        acquire(shard);
         try {
             return shard.peek(key, keyLength, now) != 0;
         } finally {
@@ -276,7 +312,7 @@ public abstract sealed class ShardReader permits Access {
         if (tellsMisses()) {
             int index = Slots.shardOf(key, keyLength);
             notices.missed(node.shard(index), key, keyLength, now);
-            notices.commit(progress.seen(index));
+            commitNotices(index);
         }
     }
 

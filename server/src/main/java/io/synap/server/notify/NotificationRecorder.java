@@ -59,7 +59,6 @@ public final class NotificationRecorder {
     /** Starts a batch; {@link #applyNext} follows for each operation, then {@link #commit}. */
     public void begin(BatchType together) {
         meaning = together;
-        gathered.clear();
     }
 
     /** As {@link Shard#apply}; {@link #commit} follows. */

@@ -1,0 +1,155 @@
+package io.synap.engine;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * A lock for sections that take about a microsecond and neither block nor do I/O. Thread-safe.
+ *
+ * <p>A thread that finds the lock taken spins for a few microseconds. If this takes longer, the owner has probably lost
+ * its core, so the waiting thread parks for a while instead of wasting CPU time.
+ *
+ * <p>The lock is only reentrant between {@link #hold} and {@link #release}. A holder says what others have to expect, so that they can
+ * give up instead of waiting.
+ */
+public final class ShardLock {
+    /** The owner waits for no other lock, or only in the order of the shards. */
+    public static final int BRIEF = 1;
+
+    /** The holder may wait for any other lock. */
+    public static final int EXPANDING = 2;
+
+    /** The holder can keep the lock for seconds. */
+    public static final int LONG = 3;
+
+    /** As {@link #LONG}, while no thread uses the shard. */
+    private static final int PAUSED = 4;
+
+    private static final int FREE = 0;
+    private static final int VISITED = -1;
+    private static final int SPINS = 128;
+    private static final long PARK_NANOS_MIN = 10_000;
+    private static final int PARK_DOUBLINGS_MAX = 6;
+    private static final VarHandle STATE;
+
+    static {
+        try {
+            STATE = MethodHandles.lookup().findVarHandle(ShardLock.class, "state", int.class);
+        } catch (ReflectiveOperationException e) {
+            throw new ExceptionInInitializerError(e);
+        }
+    }
+
+    @SuppressWarnings("unused") // accessed through STATE
+    private int state;
+
+    /** The id of the thread that holds the lock, or 0. Only that thread can read its own id here. */
+    private long holder;
+
+    /** How often the holder has taken the lock again, or {@link #VISITED}. */
+    private int depth;
+
+    private volatile long longSinceNanos;
+
+    public void lock() {
+        var _ = lockUnless(Integer.MAX_VALUE);
+    }
+
+    /** Takes the lock; returns false instead of waiting for a holder of this kind or a later one. */
+    public boolean lockUnless(int kind) {
+        return tryLock() || lockContended(kind, false);
+    }
+
+    public boolean tryLock() {
+        return (int) STATE.compareAndExchangeAcquire(this, FREE, BRIEF) == FREE;
+    }
+
+    /**
+     * Takes the lock, or uses a pause of a long holder. The caller may only read, and may see changes that are not logged yet.
+     * {@link #unlock} must follow.
+     */
+    public void visit() {
+        var _ = tryLock() || lockContended(Integer.MAX_VALUE, true);
+    }
+
+    public void unlock() {
+        if (depth == 0) {
+            STATE.setRelease(this, FREE);
+        } else if (depth == VISITED) {
+            depth = 0;
+            STATE.setRelease(this, PAUSED);
+        } else {
+            depth--;
+        }
+    }
+
+    /** Makes the lock reentrant for the calling thread, which has taken it. */
+    public void hold(int kind) {
+        holder = Thread.currentThread().threadId();
+        STATE.setRelease(this, kind);
+    }
+
+    /** Ends {@link #hold} and unlocks. */
+    public void release() {
+        holder = 0;
+        STATE.setRelease(this, FREE);
+    }
+
+    /**
+     * The holder keeps the lock, but does not use the shard until {@link #resume}.
+     *
+     * @param sinceNanos when it has first paused
+     */
+    public void pause(long sinceNanos) {
+        longSinceNanos = sinceNanos;
+        holder = 0;
+        STATE.setRelease(this, PAUSED);
+    }
+
+    /** The calling thread continues as the holder. */
+    public void resume() {
+        for (long round = 0; !STATE.compareAndSet(this, PAUSED, LONG); round++) {
+            rest(round);
+        }
+        holder = Thread.currentThread().threadId();
+    }
+
+    public boolean isHeldLong() {
+        return (int) STATE.getAcquire(this) >= LONG;
+    }
+
+    /** When the last long holder has begun, by {@link System#nanoTime}. */
+    public long longSinceNanos() {
+        return longSinceNanos;
+    }
+
+    private boolean lockContended(int kind, boolean visits) {
+        if (holder == Thread.currentThread().threadId()) {
+            depth++;
+            return true;
+        }
+        for (long round = 0; ; round++) {
+            int seen = (int) STATE.getAcquire(this);
+            if (seen == FREE && tryLock()) {
+                return true;
+            }
+            if (seen >= kind) {
+                return false;
+            }
+            if (visits && seen == PAUSED && STATE.compareAndSet(this, PAUSED, LONG)) {
+                depth = VISITED;
+                return true;
+            }
+            rest(round);
+        }
+    }
+
+    private static void rest(long round) {
+        if (round % SPINS == SPINS - 1) {
+            LockSupport.parkNanos(PARK_NANOS_MIN << Math.min(round / SPINS, PARK_DOUBLINGS_MAX));
+        } else {
+            Thread.onSpinWait();
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package io.synap.server.node;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.replication.log.Journal;
+import org.jspecify.annotations.Nullable;
+
+/** The units of an {@link Access}: several reads and writes that others see as one. Confined to the thread that uses it. */
+public abstract sealed class ShardHolder extends ShardReader permits Access {
+    final @Nullable Journal log;
+    final LogSpace space;
+    private @Nullable Unit spare;
+
+    ShardHolder(Node node) {
+        super(node);
+        this.log = node.log();
+        this.space = new LogSpace(log);
+    }
+
+    /**
+     * Begins a unit: locks a set of shards, in which bit i is shard i. {@link #commit} must follow in a finally block. Until then
+     * all reads and writes work as usual, the time stands still, and what is applied is collected for one record of the log. Nothing
+     * is ever undone, so a command must check everything before its first write. Units nest.
+     *
+     * <p>A unit takes other shards when it uses them, but that can fail with {@link ShardBusyException}. Only the first write is refused
+     * for lack of memory, and keys are evicted after the unit.
+     *
+     * @throws SynapException as {@link #ensureServed}, or {@link ShardBusyException}; then no unit has begun
+     */
+    public void begin(long shards) {
+        begin(shards, false);
+    }
+
+    /** @param expands whether further shards are waited for unless they are held for long; one such unit runs at a time */
+    public void begin(long shards, boolean expands) {
+        ensureServed(shards);
+        enter(shards, expands);
+        try {
+            ensureServed(shards);
+        } catch (SynapException moved) {
+            commit();
+            throw moved;
+        }
+    }
+
+    private void enter(long shards, boolean expands) {
+        if (unit.depth == 0) {
+            unit.locks.take(shards, expands, isPatient);
+            unit.record.begin(now);
+        } else {
+            unit.locks.takeMore(shards);
+        }
+        unit.depth++;
+    }
+
+    /** Ends a unit. The outermost one appends its record and releases the locks. */
+    public void commit() {
+        if (--unit.depth > 0) {
+            return;
+        }
+        try {
+            if (log != null && unit.written != 0) {
+                long position = log.append(unit.record);
+                space.appended(unit.record.bytes());
+                progress.wroteAll(unit.written, position);
+            }
+            notices.commit(progress.observeAll(unit.locks.held()));
+        } catch (Throwable fault) {
+            throw node.fault(fault);
+        } finally {
+            unit.end();
+        }
+    }
+
+    /** Whether the unit has changed something. */
+    public boolean hasUnitWritten() {
+        return unit.written != 0;
+    }
+
+    /** @throws SynapException LIMIT_REACHED if the unit has written so much that no further command may write */
+    public void ensureUnitRoom() {
+        unit.ensureRoom();
+    }
+
+    /**
+     * Takes the unit from this access, between two of its commands. Its shards are held for long from then on: commands that need
+     * them get {@link ShardBusyException}. The access of any thread can {@link #resume} it, and one has to commit it.
+     */
+    public Unit pause() {
+        Unit paused = unit;
+        paused.locks.pause();
+        use(spare == null ? new Unit(node) : spare);
+        spare = null;
+        readClock();
+        return paused;
+    }
+
+    /** Continues a paused unit, at the time at which it has begun. This access must not be in a unit. */
+    public void resume(Unit paused) {
+        spare = unit;
+        use(paused);
+        paused.locks.resume();
+        now = paused.record.time();
+    }
+
+    private void use(Unit next) {
+        notices.endBatch();
+        unit = next;
+        notices = next.notices;
+    }
+
+    /** As {@link #begin}; {@link #unlock} must follow. */
+    public void lock(long shards) {
+        begin(shards);
+    }
+
+    /**
+     * As {@link #lock}, for all shards of this group; returns them.
+     *
+     * @throws SynapException SHARD_MOVING if one of them is leaving
+     */
+    public long lockServed() {
+        long shards = node.groups().served();
+        lockAny(shards);
+        if (shards == node.groups().served() && !node.groups().isAnyLeaving()) {
+            return shards;
+        }
+        unlock(shards);
+        throw new SynapException(ErrorCode.SHARD_MOVING);
+    }
+
+    /** As {@link #lock}, wherever the shards are served. */
+    public void lockAny(long shards) {
+        enter(shards, false);
+    }
+
+    public void unlock(long shards) {
+        commit();
+    }
+}
