@@ -302,7 +302,7 @@ public final class Shard {
         if (OperationType.isOfTopics(type)) {
             return topics;
         }
-        if (type == OperationType.SESSION_ITEM) {
+        if (type == OperationType.SESSION_ITEM || type == OperationType.REMEMBER) {
             return sessions;
         }
         if (OperationType.isOfRecords(type)) {

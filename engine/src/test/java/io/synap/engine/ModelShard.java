@@ -68,7 +68,7 @@ final class ModelShard {
             case InSession within -> throw new IllegalArgumentException("the model knows no sessions: " + within);
             case TopicOperation topic -> throw new IllegalArgumentException("keys only: " + topic);
             case RecordOperation change -> throw new IllegalArgumentException("keys only: " + change);
-            case SystemOperation.Place _, SystemOperation.Piece _, SystemOperation.Load _ ->
+            case SystemOperation.Remember _, SystemOperation.Place _, SystemOperation.Piece _, SystemOperation.Load _ ->
                 throw new IllegalArgumentException("no moves");
             case SystemOperation.Skip ignored -> {
                 sequence += Numbering.SKIPPED - 1;

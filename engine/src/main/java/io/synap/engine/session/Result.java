@@ -29,6 +29,9 @@ final class Result {
     /** The result was too large to be remembered. */
     static final int FORGOTTEN = 3;
 
+    /** The reply of a whole request: its length (u32) and its bytes. */
+    static final int REPLY = 4;
+
     private Result() {}
 
     static int length(long result) {

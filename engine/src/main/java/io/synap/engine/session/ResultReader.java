@@ -27,7 +27,7 @@ final class ResultReader {
         at = result + Result.HEAD_BYTES + 4;
         readItems(items, outcome);
         switch (returned) {
-            case Result.ENTRY -> sink.value(at);
+            case Result.ENTRY, Result.REPLY -> sink.value(at);
             case Result.EVENT_IDS -> showEvents(outcome, sink);
             default -> {}
         }

@@ -3,14 +3,16 @@ package io.synap.engine.session;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.Entry;
 import io.synap.engine.stream.Event;
+import io.synap.protocol.memory.Memory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.SessionLimits;
 
 /**
  * Records what an operation returns while passing it to the operation's sink. Confined to its shard's lock.
  *
- * <p>An entry is stored with its value. For events only the ids are stored, as small differences. Anything else, or
+ * <p>An entry is stored with its value. For events only the ids are stored, as small differences. A reply is stored as it is. Anything else, or
  * anything too large, is marked as forgotten.
  */
 final class ReturnedValues implements ValueSink {
@@ -20,6 +22,7 @@ final class ReturnedValues implements ValueSink {
     private ValueSink next = ValueSink.NONE;
     private boolean entries;
     private boolean events;
+    private boolean replies;
     private int kind;
     private int used;
     private long millis;
@@ -30,6 +33,7 @@ final class ReturnedValues implements ValueSink {
         buffer.shrinkTo(KEPT_BYTES_MAX);
         entries = OperationType.isOfKeys(type);
         events = type == OperationType.ROOM_APPEND;
+        replies = type == OperationType.REMEMBER;
         kind = Result.NOTHING;
         used = 0;
         millis = 0;
@@ -56,6 +60,8 @@ final class ReturnedValues implements ValueSink {
     public void value(long returned) {
         if (entries) {
             keepEntry(returned);
+        } else if (replies && EncodedOperation.valueLength(returned) > 0) {
+            keepReply(returned);
         } else if (events && kind != Result.FORGOTTEN) {
             keepId(returned);
         } else {
@@ -84,6 +90,15 @@ final class ReturnedValues implements ValueSink {
         long target = buffer.ensure(used, 0);
         Entry.copyValue(entry, 0, length, Entry.putBare(target, Entry.version(entry), length));
         kind = Result.ENTRY;
+    }
+
+    private void keepReply(long operation) {
+        int length = EncodedOperation.valueLength(operation);
+        used = Integer.BYTES + length;
+        long target = buffer.ensure(used, 0);
+        Memory.putInt(target, length);
+        Memory.copy(EncodedOperation.value(operation), target + Integer.BYTES, length);
+        kind = Result.REPLY;
     }
 
     private void keepId(long event) {

@@ -201,10 +201,12 @@ public final class SessionSpace implements Family {
         }
     }
 
-    /** There are no operations on sessions themselves. */
+    /** The only operation is REMEMBER. It returns itself, so that its reply becomes its result. */
     @Override
     public void execute(long operation, long sequence, long now, Outcome outcome, ValueSink sink) {
-        throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
+        outcome.applied(0);
+        outcome.number(EncodedOperation.argument(operation));
+        sink.value(operation);
     }
 
     @Override

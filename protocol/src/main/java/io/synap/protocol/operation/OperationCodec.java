@@ -49,6 +49,7 @@ public final class OperationCodec {
             case SystemOperation.Advance advance ->
                 advance.expired().stream().mapToInt(key -> 2 + key.length()).sum();
             case SystemOperation.Skip ignored -> 0;
+            case SystemOperation.Remember kept -> kept.reply().length();
             case SystemOperation.Place ignored -> 1 + Integer.BYTES + Long.BYTES;
             case SystemOperation.Piece piece -> piece.bytes().length();
             case SystemOperation.Load ignored -> 0;
@@ -98,6 +99,8 @@ public final class OperationCodec {
                         remove.expectedVersion());
             case SystemOperation.Advance advance -> encodeAdvance(advance, target);
             case SystemOperation.Skip ignored -> put(target, OperationType.SKIP, 0, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
+            case SystemOperation.Remember kept ->
+                put(target, OperationType.REMEMBER, HAS_ARGUMENT, Bytes.EMPTY, kept.reply(), 0, kept.command());
             case SystemOperation.Place place -> encode(place.placement(), target);
             case SystemOperation.Piece piece ->
                 put(target, OperationType.MOVE_PIECE, 0, Bytes.EMPTY, piece.bytes(), 0, 0);
@@ -158,6 +161,7 @@ public final class OperationCodec {
             case OperationType.FLUSH -> new KvOperation.Flush();
             case OperationType.ADVANCE -> new SystemOperation.Advance(argument, expired(operation));
             case OperationType.SKIP -> new SystemOperation.Skip();
+            case OperationType.REMEMBER -> new SystemOperation.Remember(argument, value);
             case OperationType.MOVE_PLACE -> new SystemOperation.Place(placement(new BodyReader().of(operation)));
             case OperationType.MOVE_PIECE -> new SystemOperation.Piece(value);
             case OperationType.MOVE_LOAD -> new SystemOperation.Load(argument);

@@ -68,6 +68,9 @@ public final class OperationType {
     /** Remove messages, whatever their state, or only dead letters. */
     public static final byte QUEUE_REMOVE = 28;
 
+    /** Keep the reply to a request of a session, see {@link SystemOperation.Remember}. */
+    public static final byte REMEMBER = 31;
+
     /** The first of the operations on rooms and their groups, see StreamOperation. */
     public static final byte STREAM_FIRST = 32;
     /** Create a room, or change its settings. */
@@ -182,7 +185,7 @@ public final class OperationType {
 
     /** Whether it is an operation on a queue. */
     public static boolean isQueueOperation(byte type) {
-        return type >= QUEUE_FIRST && type < STREAM_FIRST;
+        return type >= QUEUE_FIRST && type <= QUEUE_REMOVE;
     }
 
     /** Whether it belongs to queues: an operation or an item of an image. */

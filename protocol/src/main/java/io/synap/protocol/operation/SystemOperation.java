@@ -23,6 +23,14 @@ public sealed interface SystemOperation extends Operation {
      */
     record Skip() implements SystemOperation {}
 
+    /**
+     * Keeps the reply to a request of a session, whose changes are the other operations of the same record.
+     *
+     * @param command tells the request from those of other commands
+     * @param reply empty if it is too large to be kept
+     */
+    record Remember(long command, Bytes reply) implements SystemOperation {}
+
     /** Sets where the shard is served. A shard that is away or arrives loses all data of clients. */
     record Place(Placement placement) implements SystemOperation {}
 

@@ -64,6 +64,7 @@ final class OperationChanges {
         }
         // A flush of all shards is one change. Skipped numbers and moves are none, and records are not for clients.
         over = type == OperationType.SKIP
+                || type == OperationType.REMEMBER
                 || OperationType.isOfMoves(type)
                 || OperationType.isOfRecords(type)
                 || (type == OperationType.FLUSH && follower.part() + 1 < follower.parts());

@@ -58,4 +58,9 @@ public final class SessionRequest {
         ensureParts(1);
         SessionPrefix.copy(operation, target, session.high(), session.low(), number, answeredBelow, parts++);
     }
+
+    /** As {@link #stamp}, for the one operation that stands for the whole request. */
+    void stampWhole(long operation, long target) {
+        SessionPrefix.copy(operation, target, session.high(), session.low(), number, answeredBelow, 0);
+    }
 }

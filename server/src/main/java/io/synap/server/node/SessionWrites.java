@@ -131,7 +131,7 @@ final class SessionWrites {
     }
 
     /** The error for a request that violates a rule of sessions. */
-    private static SynapException refusal(Standing standing, long operation) {
+    static SynapException refusal(Standing standing, long operation) {
         String request = "number " + SessionPrefix.number(operation) + " of this session ";
         return switch (standing) {
             case ANOTHER ->
