@@ -110,6 +110,20 @@ public final class Engine implements StateMachine, AutoCloseable {
         return sum;
     }
 
+    /** The number of keys in one database. */
+    public long keyCount(int database) {
+        return Arrays.stream(shards)
+                .mapToLong(each -> each.databases().keyCount(database))
+                .sum();
+    }
+
+    /** The number of keys with a deadline in one database. */
+    public long expiringKeyCount(int database) {
+        return Arrays.stream(shards)
+                .mapToLong(each -> each.databases().expiringKeyCount(database))
+                .sum();
+    }
+
     /** The number of queues in all shards. */
     public int queueCount() {
         int sum = 0;

@@ -18,7 +18,9 @@ import io.synap.protocol.state.ImageOverrunException;
 import io.synap.protocol.state.ShardImage;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After the keys, the units of the other families are read in the same way.
  */
-final class Image implements ShardImage, ImageUnits.Reader, KeyReader {
+final class Image implements ShardImage, ImageUnits.Reader {
     /** How much may be saved and not yet read; or half of the shard's size if that is more. */
     static final long SAVED_BYTES_MAX = 64L << 20;
 
@@ -57,16 +59,15 @@ final class Image implements ShardImage, ImageUnits.Reader, KeyReader {
             + Entry.INLINE_VALUE_BYTES_MAX;
 
     private final Shard shard;
-    private final KeySpace keys;
+    private final Databases databases;
+    private final List<Part> parts = new ArrayList<>();
     private final ImageUnits units;
     private final int unitPlace;
     private final long savedBytesMax;
     private final long leftBytesMax;
     private final long sequence;
     private final long time;
-    private final long mark;
     private final long replacements;
-    private final int place;
     private final ImageItems slice;
 
     /** The last one is being filled. */
@@ -74,37 +75,31 @@ final class Image implements ShardImage, ImageUnits.Reader, KeyReader {
 
     private long savedBytes;
     private boolean overrun;
-    /** The start of the next segment, and its first slot that is not read yet. */
-    private long position;
-
-    private int slotAt;
-    private boolean walked;
+    /** The next part to read. */
+    private int partAt;
     /** The next unit to read; -1 after the last one. */
     private int unitAt;
-    /** The shard's table, or a table that was set aside. */
-    private KeyTable table;
-
-    private @Nullable Retired retired;
-    /** Whether the image is registered, so that it is notified of changes. */
-    private boolean placed = true;
 
     private boolean closed;
 
     /** Opens an image; the caller holds the lock. */
-    Image(Shard shard, KeySpace keys, ImageUnits units, long savedBytesMax) {
+    Image(Shard shard, Databases databases, ImageUnits units, long savedBytesMax) {
         this.shard = shard;
-        this.keys = keys;
-        this.table = keys.table;
+        this.databases = databases;
         this.savedBytesMax = savedBytesMax(savedBytesMax, shard.usedBytes());
         this.leftBytesMax = LEFT_LIMITS * savedBytesMax;
         this.sequence = shard.sequence();
         this.time = shard.time();
         this.replacements = shard.replacements;
-        this.mark = keys.images.newMark();
-        this.place = keys.images.freePlace();
+        for (int number = 0; number < EncodedOperation.DATABASES; number++) {
+            // Database 0 is always a part, so that it limits the number of images.
+            if (number == 0 || databases.keyCount(number) > 0) {
+                parts.add(new Part(databases.get(number).keys, number));
+            }
+        }
         this.slice = new ImageItems(SLICE_BYTES);
         this.units = units;
-        keys.images.add(this, place);
+        parts.forEach(part -> part.keys.images.add(part, part.place));
         this.unitPlace = units.open(this);
     }
 
@@ -166,64 +161,14 @@ final class Image implements ShardImage, ImageUnits.Reader, KeyReader {
         closed = true;
         shard.lock();
         try {
-            if (placed) {
-                keys.images.remove(place);
-            }
+            parts.forEach(Part::close);
             units.close(unitPlace);
-            if (retired != null) {
-                retired.release();
-            }
             saved.forEach(ImageItems::close);
             saved.clear();
         } finally {
             shard.unlock();
         }
         slice.close();
-    }
-
-    /**
-     * Saves the entries that the image still needs from a segment in which an entry is about to be replaced, or added
-     * if {@code entry} is 0.
-     */
-    @Override
-    public void beforeChange(long segment, long entry) {
-        if (walked || overrun || isRead(segment)) {
-            return;
-        }
-        if (slotAt > 0 && Segment.start(segment) == position) {
-            for (int at = slotAt; at < Segment.SLOTS && !overrun; at++) {
-                long slot = Segment.slot(segment, at);
-                if (slot != 0) {
-                    save(Segment.entry(slot));
-                }
-            }
-            Segment.setMark(segment, place, mark);
-        } else if (entry != 0) {
-            save(entry);
-        }
-    }
-
-    /**
-     * The shard's whole content, of this size in bytes, was set aside. Changes of the shard no longer affect this
-     * image. If the size is within the limit, the old content is kept until the image has read it.
-     */
-    @Override
-    public void retire(Retired old, long bytes) {
-        placed = false;
-        if (walked || overrun) {
-            return;
-        }
-        if (savedBytes + bytes > savedBytesMax) {
-            overrun();
-            return;
-        }
-        old.retain();
-        retired = old;
-        table = old.table;
-    }
-
-    private boolean isRead(long segment) {
-        return Long.compareUnsigned(Segment.start(segment), position) < 0 || Segment.mark(segment, place) == mark;
     }
 
     private void overrun() {
@@ -234,40 +179,14 @@ final class Image implements ShardImage, ImageUnits.Reader, KeyReader {
 
     /** Reads the next slice; false at the end. */
     private boolean readSlice() {
-        int entries = 0;
-        int segments = 0;
-        while (!walked && entries < SLICE_ENTRIES_MAX && segments < 4 && hasRoom()) {
-            long segment = table.segment(position);
-            if (Segment.mark(segment, place) == mark) {
-                slotAt = Segment.SLOTS;
-            }
-            while (slotAt < Segment.SLOTS && entries < SLICE_ENTRIES_MAX && hasRoom()) {
-                long slot = Segment.slot(segment, slotAt++);
-                if (slot != 0 && isPart(Segment.entry(slot))) {
-                    add(slice, Segment.entry(slot));
-                    entries++;
-                }
-            }
-            if (slotAt == Segment.SLOTS) {
-                slotAt = 0;
-                segments++;
-                position = Segment.end(segment);
-                walked = position == 0;
-            }
+        while (partAt < parts.size() && parts.get(partAt).read()) {
+            partAt++;
         }
+        boolean walked = partAt == parts.size();
         if (walked && unitAt >= 0) {
             unitAt = units.read(unitPlace, unitAt, slice, SLICE_BYTES);
         }
         return !walked || unitAt >= 0 || !slice.isEmpty();
-    }
-
-    private void save(long entry) {
-        if (isPart(entry)) {
-            ImageItems items = roomFor(itemBytes(entry));
-            if (items != null) {
-                add(items, entry);
-            }
-        }
     }
 
     @Override
@@ -304,7 +223,7 @@ final class Image implements ShardImage, ImageUnits.Reader, KeyReader {
     }
 
     private boolean holdsTooMuch() {
-        return keys.largeValues.leftBytes() > leftBytesMax
+        return databases.sum(keys -> keys.largeValues.leftBytes()) > leftBytesMax
                 && saved.stream().mapToLong(ImageItems::heldBytes).sum() > leftBytesMax;
     }
 
@@ -330,21 +249,139 @@ final class Image implements ShardImage, ImageUnits.Reader, KeyReader {
                 flags(entry), Entry.keyLength(entry), Entry.isLarge(entry) ? 0 : Entry.valueLength(entry));
     }
 
-    private void add(ImageItems items, long entry) {
-        int keyLength = Entry.keyLength(entry);
-        boolean large = Entry.isLarge(entry);
-        int bytes = keyLength + (large ? 0 : Entry.valueLength(entry));
-        long at = items.begin(
-                Entry.version(entry), OperationType.SET, flags(entry), keyLength, 0, Entry.deadline(entry), 0);
-        Memory.copy(Entry.key(entry), at, bytes);
-        if (large) {
-            items.endWithLarge(at + bytes, keys.largeValues, Entry.pieces(entry));
-        } else {
-            items.end(at + bytes);
-        }
-    }
-
     private static int flags(long entry) {
         return Entry.hasDeadline(entry) ? OperationFlags.HAS_DEADLINE : 0;
+    }
+
+    /** The keys of one database, with the number that it had when the image was opened. */
+    private final class Part implements KeyReader {
+        private final KeySpace keys;
+        private final int database;
+        private final long mark;
+        private final int place;
+
+        /** The start of the next segment, and its first slot that is not read yet. */
+        private long position;
+
+        private int slotAt;
+        private boolean walked;
+        /** The database's table, or a table that was set aside. */
+        private KeyTable table;
+
+        private @Nullable Retired retired;
+        /** Whether it is registered, so that it is notified of changes. */
+        private boolean placed = true;
+
+        Part(KeySpace keys, int database) {
+            this.keys = keys;
+            this.database = database;
+            this.table = keys.table;
+            this.mark = keys.images.newMark();
+            this.place = keys.images.freePlace();
+        }
+
+        /**
+         * Saves the entries that the image still needs from a segment in which an entry is about to be replaced, or added
+         * if {@code entry} is 0.
+         */
+        @Override
+        public void beforeChange(long segment, long entry) {
+            if (walked || overrun || isRead(segment)) {
+                return;
+            }
+            if (slotAt > 0 && Segment.start(segment) == position) {
+                for (int at = slotAt; at < Segment.SLOTS && !overrun; at++) {
+                    long slot = Segment.slot(segment, at);
+                    if (slot != 0) {
+                        save(Segment.entry(slot));
+                    }
+                }
+                Segment.setMark(segment, place, mark);
+            } else if (entry != 0) {
+                save(entry);
+            }
+        }
+
+        /**
+         * The shard's whole content, of this size in bytes, was set aside. Changes of the shard no longer affect this
+         * image. If the size is within the limit, the old content is kept until the image has read it.
+         */
+        @Override
+        public void retire(Retired old, long bytes) {
+            placed = false;
+            if (walked || overrun) {
+                return;
+            }
+            if (savedBytes + bytes > savedBytesMax) {
+                overrun();
+                return;
+            }
+            old.retain();
+            retired = old;
+            table = old.table;
+        }
+
+        private boolean isRead(long segment) {
+            return Long.compareUnsigned(Segment.start(segment), position) < 0 || Segment.mark(segment, place) == mark;
+        }
+
+        /** Adds to the slice; returns whether all keys are read. */
+        boolean read() {
+            int entries = 0;
+            int segments = 0;
+            while (!walked && entries < SLICE_ENTRIES_MAX && segments < 4 && hasRoom()) {
+                long segment = table.segment(position);
+                if (Segment.mark(segment, place) == mark) {
+                    slotAt = Segment.SLOTS;
+                }
+                while (slotAt < Segment.SLOTS && entries < SLICE_ENTRIES_MAX && hasRoom()) {
+                    long slot = Segment.slot(segment, slotAt++);
+                    if (slot != 0 && isPart(Segment.entry(slot))) {
+                        add(slice, Segment.entry(slot));
+                        entries++;
+                    }
+                }
+                if (slotAt == Segment.SLOTS) {
+                    slotAt = 0;
+                    segments++;
+                    position = Segment.end(segment);
+                    walked = position == 0;
+                }
+            }
+            return walked;
+        }
+
+        private void save(long entry) {
+            if (isPart(entry)) {
+                ImageItems items = roomFor(itemBytes(entry));
+                if (items != null) {
+                    add(items, entry);
+                }
+            }
+        }
+
+        private void add(ImageItems items, long entry) {
+            int keyLength = Entry.keyLength(entry);
+            boolean large = Entry.isLarge(entry);
+            int bytes = keyLength + (large ? 0 : Entry.valueLength(entry));
+            long at = items.begin(
+                    Entry.version(entry), OperationType.SET, flags(entry), keyLength, 0, Entry.deadline(entry), 0);
+            items.database(database);
+            Memory.copy(Entry.key(entry), at, bytes);
+            if (large) {
+                items.endWithLarge(at + bytes, keys.largeValues, Entry.pieces(entry));
+            } else {
+                items.end(at + bytes);
+            }
+        }
+
+        void close() {
+            if (placed) {
+                keys.images.remove(place);
+            }
+            if (retired != null) {
+                retired.release();
+            }
+        }
     }
 }

@@ -52,10 +52,10 @@ public final class Lookahead {
     }
 
     /** Loads the memory of the added keys, and removes them. */
-    public void load() {
+    public void load(int database) {
         long locked = tryLock();
         try {
-            long sum = loadSlots(locked);
+            long sum = loadSlots(locked, database);
             sum += loadEntries();
             used = sum + loadValues();
         } finally {
@@ -81,12 +81,13 @@ public final class Lookahead {
         }
     }
 
-    private long loadSlots(long locked) {
+    private long loadSlots(long locked, int database) {
         long sum = 0;
         for (int i = 0; i < count; i++) {
             addresses[i] = 0;
-            if ((locked & (1L << shards[i])) != 0) {
-                long segment = engine.shard(shards[i]).segment(hashes[i]);
+            Database present = engine.shard(shards[i]).databases().find(database);
+            if ((locked & (1L << shards[i])) != 0 && present != null) {
+                long segment = present.keys.table.segment(hashes[i]);
                 addresses[i] = segment;
                 sum += Segment.homeSlot(segment, hashes[i]);
             }

@@ -11,7 +11,6 @@ import io.synap.engine.kv.EntryVisitor;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.KeySpace;
 import io.synap.engine.kv.KeyTable;
-import io.synap.engine.kv.KeyWalk;
 import io.synap.engine.kv.KeyWriter;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValue;
@@ -38,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads hold the lock for about a microsecond per request, and nothing may block meanwhile. Only the server's units hold the
  * locks of several shards, or hold them for longer.
  *
- * <p>Entries are identified by their address; see {@link Entry} for how long it is valid.
+ * <p>The methods for keys and rooms use the database that it {@linkplain #show shows}; an operation has its own. Entries are identified by their address; see {@link Entry} for how long it is valid.
  */
 public final class Shard {
     /** Is notified, under the shard's lock, when something can be read or received that could not be before. */
@@ -49,9 +48,8 @@ public final class Shard {
     private final ShardLock lock = new ShardLock();
     private final int index;
     private final int valueBytesMax;
-    private final KeySpace keys;
-    private final KeyWriter writer;
-    private final KeyWalk walk;
+    private final long hashSeed;
+    private final Databases databases;
     private final ImageUnits units = new ImageUnits();
     private final QueueSpace queues;
     private final StreamSpace streams;
@@ -66,6 +64,11 @@ public final class Shard {
     /** Counts the changes that open images cannot follow. */
     long replacements;
 
+    // The database that is shown.
+    private int shown;
+    private KeySpace keys;
+    private KeyWriter writer;
+
     private boolean tracksAccess;
     private @Nullable Readiness readiness;
     private long sequence;
@@ -73,12 +76,13 @@ public final class Shard {
 
     Shard(int index, EngineOptions options, PagePool pool) {
         this.index = index;
+        this.hashSeed = options.hashSeed();
         this.valueBytesMax = options.valueBytesMax();
         this.tracksAccess = options.accessTracking() != AccessTracking.NONE;
         AccessClock accessClock = new AccessClock(options.accessTracking(), index * 2L + 1);
-        this.keys = new KeySpace(pool, options.hashSeed(), accessClock);
-        this.writer = new KeyWriter(keys);
-        this.walk = new KeyWalk(keys);
+        this.databases = new Databases(pool, options.hashSeed(), accessClock);
+        this.keys = databases.get(0).keys;
+        this.writer = databases.get(0).writer;
         Family.Parts parts = new Family.Parts(pool, options.hashSeed(), units, this::ready);
         this.queues = new QueueSpace(parts);
         this.streams = new StreamSpace(parts);
@@ -87,7 +91,7 @@ public final class Shard {
         this.records = new RecordSpace(parts);
         this.families = List.of(queues, streams, topics, sessions, records);
         this.moves = new Moves(this, pool, units);
-        this.restore = new ShardRestore(index, keys, this::family, moves);
+        this.restore = new ShardRestore(index, databases, this::family, moves);
     }
 
     /** From 0 to 63. */
@@ -130,9 +134,28 @@ public final class Shard {
         return moves.step();
     }
 
-    /** Takes the lock; see {@link ShardLock}. */
+    /** Takes the lock, see {@link ShardLock}, and shows database 0. */
     public void lock() {
         lock.lock();
+        show(0);
+    }
+
+    /** Selects the database for the holder of the lock. */
+    public void show(int database) {
+        if (database != shown) {
+            shown = database;
+            keys = databases.get(database).keys;
+            writer = databases.get(database).writer;
+            streams.show(database);
+        }
+    }
+
+    public int shownDatabase() {
+        return shown;
+    }
+
+    public Databases databases() {
+        return databases;
     }
 
     public ShardLock locking() {
@@ -162,27 +185,27 @@ public final class Shard {
         return time;
     }
 
-    /** The number of keys, including expired ones that are not removed yet. From any thread. */
+    /** The number of keys in all databases, including expired ones that are not removed yet. From any thread. */
     public long keyCount() {
-        return keys.keyCount.get();
+        return databases.sum(each -> each.keyCount.get());
     }
 
     /** The number of keys with a deadline. From any thread. */
     public long expiringKeyCount() {
-        return keys.expiringKeyCount.get();
+        return databases.sum(each -> each.expiringKeyCount.get());
     }
 
     /** The logical bytes of all data. From any thread. */
     public long usedBytes() {
-        return keys.usedBytes.get() + familyBytes() + moves.usedBytes();
+        return databases.sum(each -> each.usedBytes.get()) + familyBytes() + moves.usedBytes();
     }
 
     /** The logical bytes of the keys that the policy may evict. From any thread. */
     public long evictableBytes(EvictionPolicy policy) {
         return switch (policy) {
             case NOEVICTION -> 0;
-            case ALLKEYS_LRU, ALLKEYS_LFU -> keys.usedBytes.get();
-            case VOLATILE_TTL -> keys.expiringBytes.get();
+            case ALLKEYS_LRU, ALLKEYS_LFU -> databases.sum(each -> each.usedBytes.get());
+            case VOLATILE_TTL -> databases.sum(each -> each.expiringBytes.get());
         };
     }
 
@@ -202,6 +225,7 @@ public final class Shard {
     public long growth(long operation, long operationTime) {
         long now = Math.max(operationTime, time);
         byte type = EncodedOperation.type(operation);
+        show(EncodedOperation.database(operation));
         return OperationType.isOfKeys(type)
                 ? writer.growth(operation, now, valueBytesMax)
                 : family(type).growth(operation, now);
@@ -209,7 +233,7 @@ public final class Shard {
 
     /**
      * Executes an operation at a time, or at the shard's time if that is later. If the operation changes the state, it
-     * gets the next sequence. Otherwise the state stays exactly the same.
+     * gets the next sequence. Otherwise the state stays exactly the same. Afterwards the shard shows the database of the operation.
      *
      * @param sink receives the old entry of an operation with RETURN_OLD, before it is removed and even if a condition
      * then fails; the new entry of INCREMENT_FLOAT; and each key that ADVANCE removes, before it is removed. If the
@@ -223,6 +247,7 @@ public final class Shard {
     }
 
     private void apply(long operation, long operationTime, int limit, Outcome outcome, ValueSink sink) {
+        show(EncodedOperation.database(operation));
         if (OperationType.isOfMoves(EncodedOperation.type(operation))) {
             moves.execute(operation, operationTime, outcome);
             return;
@@ -354,17 +379,14 @@ public final class Shard {
         return slot != 0 && Entry.isExpired(KeySpace.entryAt(slot), Math.max(atTime, time));
     }
 
+    /** From any thread: all databases have the same seed. */
     long hashOf(long key, int keyLength) {
-        return keys.table.hashOf(key, keyLength);
-    }
-
-    long segment(long hash) {
-        return keys.table.segment(hash);
+        return KeyHash.hash(key, keyLength, hashSeed);
     }
 
     /** When something is due next; Long.MAX_VALUE if nothing is. */
     public long nextDeadline() {
-        long next = keys.deadlines.firstMajor();
+        long next = databases.nextDeadline(databases.dueFirst());
         for (Family family : families) {
             next = Math.min(next, family.nextDeadline());
         }
@@ -373,17 +395,18 @@ public final class Shard {
 
     /** A random entry that is not expired; 0 if none is found. */
     public long randomEntry(long random, long atTime) {
-        return walk.random(random, atTime);
+        return databases.get(shown).walk.random(random, atTime);
     }
 
     /**
      * The entry that the policy would evict: the best of about eight random ones; 0 if there is none. For VOLATILE_TTL
-     * it is exactly the one with the earliest deadline, which may be expired.
+     * it is exactly the one with the earliest deadline, which may be expired. Afterwards the shard shows its database.
      *
      * @param spared an entry that must not be evicted; 0 for none
      */
     public long evictionCandidate(EvictionPolicy policy, long random, long spared, long atTime) {
-        return walk.evictionCandidate(policy, random, spared, atTime);
+        show(databases.toEvictFrom(policy, random, spared, atTime));
+        return databases.get(shown).walk.evictionCandidate(policy, random, spared, atTime);
     }
 
     /**
@@ -392,7 +415,7 @@ public final class Shard {
      * visited at least once, whatever else happens in the shard.
      */
     public long scan(long cursor, int countHint, long atTime, EntryVisitor visitor) {
-        return walk.scan(cursor, countHint, atTime, visitor);
+        return databases.get(shown).walk.scan(cursor, countHint, atTime, visitor);
     }
 
     /** Keeps the value of a large entry readable after the lock is released. */
@@ -413,7 +436,7 @@ public final class Shard {
 
     /** As {@link #digest()}, for a part of the state. */
     public long digest(Sample sample) {
-        long digest = keys.digest(sample);
+        long digest = databases.digest(sample);
         for (Family family : families) {
             digest = KeyHash.mix(digest, family.digest(sample));
         }
@@ -430,7 +453,7 @@ public final class Shard {
      * which moves entries. Returns true if there is more to do.
      */
     public boolean tidy() {
-        boolean more = keys.tidy();
+        boolean more = databases.tidy();
         more |= moves.tidy();
         for (Family family : families) {
             more |= family.tidy();
@@ -449,7 +472,7 @@ public final class Shard {
     /** Removes the data of clients. Open images fail. */
     void clear() {
         replacements++;
-        keys.clear();
+        databases.clear();
         families.stream().filter(each -> each != records).forEach(Family::reset);
         units.clear();
         records.keep();
@@ -462,7 +485,7 @@ public final class Shard {
 
     /** The physical bytes of all blocks. */
     long slabBytes() {
-        return keys.slabBytes();
+        return databases.sum(KeySpace::slabBytes);
     }
 
     /** As {@link #apply}, for an operation that was applied by another copy of this shard. */
@@ -481,7 +504,7 @@ public final class Shard {
     }
 
     ShardImage openImage(long savedBytesMax) {
-        return new Image(this, keys, units, savedBytesMax);
+        return new Image(this, databases, units, savedBytesMax);
     }
 
     /** @param moved whether the image is from another group, whose own data is left out */

@@ -20,15 +20,15 @@ final class ShardRestore {
     private static final int VERSION_BYTES = 8;
 
     private final int index;
-    private final KeySpace keys;
+    private final Databases databases;
     private final Families families;
     private final Moves moves;
     private final Content restored = new Content();
 
-    ShardRestore(int index, KeySpace keys, Families families, Moves moves) {
+    ShardRestore(int index, Databases databases, Families families, Moves moves) {
         this.moves = moves;
         this.index = index;
-        this.keys = keys;
+        this.databases = databases;
         this.families = families;
     }
 
@@ -48,6 +48,7 @@ final class ShardRestore {
             long bytes =
                     EncodedOperation.prefixLength(flags) + (long) EncodedOperation.keyLength(operation) + valueLength;
             check(valueLength >= 0 && bytes <= end - operation, "an item is truncated");
+            check(EncodedOperation.database(operation) < EncodedOperation.DATABASES, "a database is out of range");
             byte type = EncodedOperation.type(operation);
             if (type == OperationType.SET) {
                 check((flags & ~OperationFlags.HAS_DEADLINE) == 0, "an item is not a plain SET");
@@ -72,6 +73,7 @@ final class ShardRestore {
         check(Slots.shardOf(key, keyLength) == index, "a key belongs to another shard");
         check(version > 0 && version >>> 48 == 0, "a version is out of range");
         check(!expires || deadline > 0, "a deadline is out of range");
+        KeySpace keys = databases.get(EncodedOperation.database(operation)).keys;
         long hash = keys.table.hashOf(key, keyLength);
         check(keys.table.slotOf(hash, key, keyLength) == 0, "a key occurs twice");
         Content content =

@@ -63,7 +63,7 @@ class LookaheadTest {
                 Memory.copy(bytes, 0, address, bytes.length);
                 ahead.add(address, bytes.length);
             }
-            ahead.load();
+            ahead.load(0);
         }
     }
 

@@ -86,6 +86,11 @@ public final class ImageItems implements AutoCloseable {
         return new ItemWriter(at + name.length);
     }
 
+    /** Sets the database of the item that was started. */
+    public void database(int database) {
+        EncodedOperation.setDatabase(region.address() + length + VERSION_BYTES, database);
+    }
+
     /** Completes the item whose body was written. */
     public void end(ItemWriter body) {
         end(body.position());

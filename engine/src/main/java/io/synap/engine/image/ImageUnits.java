@@ -25,6 +25,7 @@ public final class ImageUnits {
     private long[] marks = new long[4];
     private int open;
     private long lastMark;
+    private long writing = Long.MAX_VALUE;
 
     /** The latest image. What is set aside from now on is not a part of later images. */
     public long lastImage() {
@@ -33,8 +34,18 @@ public final class ImageUnits {
 
     /** Whether an image is still open that was opened no later than this one. */
     public boolean isRead(long image) {
+        return isRead(0, image);
+    }
+
+    /** The image to which a unit is being written; otherwise the maximum. */
+    long writing() {
+        return writing;
+    }
+
+    /** Whether an image is still open that was opened after the one and no later than the other. */
+    boolean isRead(long after, long image) {
         for (int place = 0; open > 0 && place < readers.length; place++) {
-            if (readers[place] != null && marks[place] <= image) {
+            if (readers[place] != null && marks[place] > after && marks[place] <= image) {
                 return true;
             }
         }
@@ -97,7 +108,9 @@ public final class ImageUnits {
         for (int place = 0; place < readers.length; place++) {
             Reader reader = readers[place];
             if (reader != null && isUnsaved(unit, place)) {
+                writing = marks[place];
                 reader.save(unit);
+                writing = Long.MAX_VALUE;
                 unit.mark(place, marks[place]);
             }
         }
@@ -142,8 +155,10 @@ public final class ImageUnits {
                 if (slice.heldBytes() >= bytesMax) {
                     return at;
                 }
+                writing = marks[place];
                 slice.ensure(unit.imageBytes());
                 unit.writeTo(slice);
+                writing = Long.MAX_VALUE;
                 unit.mark(place, marks[place]);
             }
             at++;

@@ -48,7 +48,7 @@ public final class AccessClock {
     }
 
     /** How rarely an entry is used: the higher, the sooner it is evicted. */
-    long coldness(long entry, long now) {
+    public long coldness(long entry, long now) {
         int access = Entry.access(entry);
         return tracking == AccessTracking.LFU ? COUNTER_MAX - decayed(access, now) : idleMillis(access, now);
     }

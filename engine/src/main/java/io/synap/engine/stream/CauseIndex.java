@@ -5,7 +5,7 @@ import io.synap.engine.memory.Slab;
 import io.synap.protocol.operation.EventFields;
 
 /**
- * Finds events of a shard's rooms by their correlation_id and their causation_id, in the order in which they were
+ * Finds events of a shard's rooms in database 0 by their correlation_id and their causation_id, in the order in which they were
  * appended. Confined to its shard's lock. It can be rebuilt from the events, so images do not contain it. It may
  * contain removed events until their chunk is freed; queries skip them.
  */
@@ -80,7 +80,7 @@ final class CauseIndex {
             }
             place = item.minor;
             Chunk chunk = chunks.get(item.payload >>> WITHIN_BITS);
-            if (chunk == null || chunk.dropped) {
+            if (chunk == null || chunk.dropped || chunk.room.database() != 0) {
                 continue;
             }
             long event = chunk.find(chunk.baseOffset + (item.payload & WITHIN_MASK));

@@ -310,7 +310,7 @@ final class Chunk extends ImageUnit {
 
     @Override
     protected long imageBytes() {
-        return ImageItems.itemBytes(0, room.name().length, 32L + living);
+        return room.itemBytes(32L + living);
     }
 
     /**
@@ -320,10 +320,7 @@ final class Chunk extends ImageUnit {
      */
     @Override
     protected void writeTo(ImageItems target) {
-        byte[] name = room.name();
-        long at = target.begin(0, OperationType.CHUNK_ITEM, 0, name.length, 0, 0, 0);
-        Memory.copy(name, 0, at, name.length);
-        at += name.length;
+        long at = room.beginItem(target, OperationType.CHUNK_ITEM).position();
         Memory.putLong(at, kept ? ~baseOffset : baseOffset);
         Memory.putLong(at + 8, baseMillis(block));
         Memory.putInt(at + 16, filled);

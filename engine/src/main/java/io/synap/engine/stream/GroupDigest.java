@@ -11,7 +11,8 @@ final class GroupDigest {
     private GroupDigest() {}
 
     static long of(Group group, Sample sample) {
-        long digest = KeyHash.mix(Arrays.hashCode(group.room.name()), Arrays.hashCode(group.name()));
+        long digest =
+                KeyHash.mix(Arrays.hashCode(group.room.name()), Arrays.hashCode(group.name())) + group.room.database();
         GroupOperation.Config config = group.config;
         for (long each : new long[] {
             config.leaseMillis(),

@@ -33,7 +33,7 @@ final class GroupImage {
         for (GroupConsumer consumer : group.consumers()) {
             body += CONSUMER_BYTES + consumer.name().length;
         }
-        return ImageItems.itemBytes(0, group.room.name().length, body);
+        return group.room.itemBytes(body);
     }
 
     static void write(Group group, ImageItems target) {
@@ -105,7 +105,7 @@ final class GroupImage {
     }
 
     private static ItemWriter begin(ImageItems target, byte type, Group group) {
-        return target.begin(0, type, group.room.name()).putInt(group.number);
+        return group.room.beginItem(target, type).putInt(group.number);
     }
 
     private static void putConfig(ItemWriter body, Config config) {
@@ -127,7 +127,7 @@ final class GroupImage {
 
         @Override
         public long pageBytes() {
-            return ImageItems.itemBytes(0, group.room.name().length, 4);
+            return group.room.itemBytes(4);
         }
 
         @Override

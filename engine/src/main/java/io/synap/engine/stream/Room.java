@@ -3,6 +3,8 @@ package io.synap.engine.stream;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.image.ImageItems;
 import io.synap.engine.image.ImageUnit;
+import io.synap.engine.image.ItemWriter;
+import io.synap.engine.image.Versioned;
 import io.synap.engine.index.Named;
 import io.synap.engine.memory.LargeValues;
 import io.synap.protocol.operation.Numbering;
@@ -41,8 +43,19 @@ public final class Room extends ImageUnit implements Named {
     /** The minimum capacity for chunks, which an empty room keeps. */
     private static final int CHUNKS_KEPT_MAX = 8;
 
+    /** Its database and its name. */
+    private static final class Place {
+        final RoomTable table;
+        final byte[] name;
+
+        Place(RoomTable table, byte[] name) {
+            this.table = table;
+            this.name = name;
+        }
+    }
+
     private final StreamSpace space;
-    private final byte[] name;
+    private final Versioned<Place> place;
     /** Its number in the shard's table of rooms on this copy. */
     final int number;
 
@@ -81,15 +94,36 @@ public final class Room extends ImageUnit implements Named {
     private int first;
     private int end;
 
-    Room(StreamSpace space, byte[] name, int number) {
+    Room(StreamSpace space, RoomTable table, byte[] name, int number) {
         this.space = space;
-        this.name = name;
+        this.place = new Versioned<>(new Place(table, name));
         this.number = number;
     }
 
     @Override
     public byte[] name() {
-        return name;
+        return place.get().name;
+    }
+
+    public int database() {
+        return table().database.get();
+    }
+
+    RoomTable table() {
+        return place.get().table;
+    }
+
+    /** The size of an item of the room with a body of this size. */
+    long itemBytes(long bodyBytes) {
+        return ImageItems.itemBytes(0, place.inImage(space.units()).name.length, bodyBytes);
+    }
+
+    /** Starts an item of the room or of one of its parts. */
+    ItemWriter beginItem(ImageItems target, byte type) {
+        Place then = place.inImage(space.units());
+        ItemWriter body = target.begin(0, type, then.name);
+        target.database(then.table.database.inImage(space.units()));
+        return body;
     }
 
     /** Distinguishes the room from other rooms that had its name: a shard never uses an epoch twice. */
@@ -172,6 +206,7 @@ public final class Room extends ImageUnit implements Named {
 
     /** The globally unique name of an event in this room: {@code room:epoch:offset}. */
     public byte[] eventName(long offset) {
+        byte[] name = name();
         byte[] rest = (":" + epoch + ":" + offset).getBytes(StandardCharsets.US_ASCII);
         byte[] whole = Arrays.copyOf(name, name.length + rest.length);
         System.arraycopy(rest, 0, whole, name.length, rest.length);

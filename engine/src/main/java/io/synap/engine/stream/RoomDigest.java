@@ -10,7 +10,7 @@ final class RoomDigest {
     private RoomDigest() {}
 
     static long of(Room room, FieldCursor cursor, Sample sample) {
-        long digest = hash(room.name());
+        long digest = hash(room.name()) + room.database();
         long[] state = {
             room.epoch,
             room.created,

@@ -22,14 +22,11 @@ final class RoomItem {
     private RoomItem() {}
 
     static long bytes(Room room) {
-        return ImageItems.itemBytes(0, room.name().length, BYTES);
+        return room.itemBytes(BYTES);
     }
 
     static void write(Room room, ImageItems target) {
-        byte[] name = room.name();
-        long at = target.begin(0, OperationType.ROOM_ITEM, 0, name.length, 0, 0, 0);
-        Memory.copy(name, 0, at, name.length);
-        at += name.length;
+        long at = room.beginItem(target, OperationType.ROOM_ITEM).position();
         Memory.putLong(at, room.epoch);
         Memory.putLong(at + 8, room.created);
         Memory.putLong(at + 16, room.config.eventsMax());

@@ -93,7 +93,7 @@ final class RoomWriter {
 
     Room create(long operation, long sequence, long now) {
         byte[] name = Memory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
-        Room room = space.addRoom(name);
+        Room room = space.addRoom(EncodedOperation.database(operation), name);
         room.epoch = sequence;
         room.created = now;
         return room;

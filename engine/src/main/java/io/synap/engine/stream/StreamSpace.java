@@ -3,6 +3,7 @@ package io.synap.engine.stream;
 import io.synap.engine.family.Family;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
+import io.synap.engine.image.ImageUnits;
 import io.synap.engine.index.NameTable;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValue;
@@ -14,6 +15,8 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.state.Sample;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +29,10 @@ import org.jspecify.annotations.Nullable;
 public final class StreamSpace implements Family {
     private final Readiness readiness;
     private final long hashSeed;
-    private final NameTable<Room> rooms;
+    private final @Nullable RoomTable[] tables = new RoomTable[EncodedOperation.DATABASES];
+    /** The rooms of the database that is shown. */
+    private NameTable<Room> rooms;
+
     private final NumberTable<Room> numbers = new NumberTable<>();
     /** The nodes of all indexes that can be rebuilt. */
     private final Slab nodes;
@@ -48,7 +54,7 @@ public final class StreamSpace implements Family {
     public StreamSpace(Parts parts) {
         this.readiness = parts.readiness();
         this.hashSeed = parts.hashSeed();
-        this.rooms = new NameTable<>(hashSeed);
+        this.rooms = table(0).rooms;
         this.nodes = new Slab(parts.pool());
         NumberTable<Chunk> chunkNumbers = new NumberTable<>();
         this.causes = new CauseIndex(nodes, hashSeed, chunkNumbers);
@@ -57,6 +63,35 @@ public final class StreamSpace implements Family {
         this.retention = new Retention(this, chunks, nodes);
         this.writer = new RoomWriter(this, chunks, retention, causes);
         this.groups = new GroupSpace(parts, this, this::use);
+    }
+
+    /** Selects the database in which rooms are found and listed. Only the shard calls it. */
+    public void show(int database) {
+        rooms = table(database).rooms;
+    }
+
+    private RoomTable table(int database) {
+        RoomTable table = tables[database];
+        if (table == null) {
+            table = new RoomTable(database, hashSeed);
+            tables[database] = table;
+        }
+        return table;
+    }
+
+    /** The rooms of all databases, by database and name. */
+    public List<Room> everywhere() {
+        List<Room> all = new ArrayList<>();
+        for (RoomTable table : tables) {
+            if (table != null) {
+                table.rooms.all().forEach(all::add);
+            }
+        }
+        return all;
+    }
+
+    ImageUnits units() {
+        return chunks.units;
     }
 
     /** The room with this name; null if there is none. */
@@ -74,7 +109,7 @@ public final class StreamSpace implements Family {
         return rooms.after(name);
     }
 
-    /** The number of rooms. From any thread. */
+    /** The number of rooms in all databases. From any thread. */
     public long roomCount() {
         return roomCount.getOpaque();
     }
@@ -138,7 +173,7 @@ public final class StreamSpace implements Family {
 
     @Override
     public void skip() {
-        for (Room room : rooms.all()) {
+        for (Room room : everywhere()) {
             chunks.units.beforeChange(room);
             room.skips = true;
             RoomGroups present = room.groups;
@@ -187,11 +222,11 @@ public final class StreamSpace implements Family {
     }
 
     /** Adds a room; the caller must set its epoch. */
-    Room addRoom(byte[] name) {
+    Room addRoom(int database, byte[] name) {
         int number = numbers.next();
-        Room room = new Room(this, name, number);
+        Room room = new Room(this, table(database), name, number);
         numbers.put(number, room);
-        rooms.add(room);
+        room.table().rooms.add(room);
         chunks.units.add(room);
         roomCount.setOpaque(roomCount.getPlain() + 1);
         use(Room.OVERHEAD_BYTES + name.length);
@@ -203,7 +238,7 @@ public final class StreamSpace implements Family {
         chunks.units.beforeChange(room);
         chunks.units.remove(room);
         groups.roomRemoved(room);
-        rooms.remove(room);
+        room.table().rooms.remove(room);
         while (room.chunkCount() > 0) {
             dropChunk(room, room.chunkCount() - 1);
         }
@@ -298,8 +333,9 @@ public final class StreamSpace implements Family {
         }
         long name = EncodedOperation.key(item);
         int nameLength = EncodedOperation.keyLength(item);
-        Room found = rooms.find(name, nameLength);
-        Room room = found == null ? addRoom(Memory.toArray(name, nameLength)) : found;
+        int database = EncodedOperation.database(item);
+        Room found = table(database).rooms.find(name, nameLength);
+        Room room = found == null ? addRoom(database, Memory.toArray(name, nameLength)) : found;
         items.of(item);
         switch (type) {
             case OperationType.ROOM_ITEM -> {
@@ -330,7 +366,7 @@ public final class StreamSpace implements Family {
     @Override
     public void restoreEnd() {
         groups.restoreEnd();
-        for (Room room : rooms.all()) {
+        for (Room room : everywhere()) {
             if (room.epoch == 0) {
                 throw new IllegalStateException("image: events of a room that does not exist");
             }
@@ -393,7 +429,7 @@ public final class StreamSpace implements Family {
     @Override
     public long digest(Sample sample) {
         long digest = 0;
-        for (Room room : rooms.all()) {
+        for (Room room : everywhere()) {
             digest = KeyHash.mix(digest, RoomDigest.of(room, cursor, sample));
         }
         return KeyHash.mix(digest, groups.digest(sample));
@@ -401,7 +437,11 @@ public final class StreamSpace implements Family {
 
     @Override
     public void reset() {
-        rooms.clear();
+        for (RoomTable table : tables) {
+            if (table != null) {
+                table.rooms.clear();
+            }
+        }
         numbers.clear();
         causes.forget();
         retention.forget();

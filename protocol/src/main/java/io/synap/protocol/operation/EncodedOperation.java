@@ -8,7 +8,7 @@ import io.synap.protocol.memory.Memory;
  *
  * <pre>
  *  0  u8   type            {@link OperationType}
- *  1  u8   reserved, 0
+ *  1  u8   database        of a key or a room; otherwise 0
  *  2  u16  flags           {@link OperationFlags}
  *  4  u16  key length      bytes, 0 if the operation has no key
  *  6  u16  reserved, 0
@@ -29,7 +29,18 @@ public final class EncodedOperation {
 
     public static final int KEY_BYTES_MAX = 0xffff;
 
+    /** The number of databases. */
+    public static final int DATABASES = 16;
+
     private EncodedOperation() {}
+
+    public static int database(long operation) {
+        return Memory.getUnsignedByte(operation + 1);
+    }
+
+    public static void setDatabase(long operation, int database) {
+        Memory.putByte(operation + 1, (byte) database);
+    }
 
     public static byte type(long operation) {
         return Memory.getByte(operation);
@@ -120,6 +131,7 @@ public final class EncodedOperation {
             return false;
         }
         return OperationType.isOperation(type(operation))
+                && database(operation) < DATABASES
                 && valueLength(operation) >= 0
                 && prefixLength(flags(operation)) + (long) keyLength(operation) + valueLength(operation) == length
                 && (!has(operation, OperationFlags.IN_SESSION) || SessionPrefix.isValid(operation));

@@ -20,7 +20,7 @@ public final class OperationType {
     public static final byte FLUSH = 8;
     /**
      * Advance the time: remove due items, earliest first, at most as many as the argument says. Once applied, the value
-     * lists the keys among them: for each a u16 length and the bytes.
+     * lists the keys among them, which are all in the database of the operation: for each a u16 length and the bytes.
      */
     public static final byte ADVANCE = 9;
     /** Skip numbers in everything that the shard counts, see {@link Numbering}. */
@@ -181,6 +181,11 @@ public final class OperationType {
     /** Whether it is an operation on keys. */
     public static boolean isOfKeys(byte type) {
         return type < ADVANCE || type == TAKE || type == COLLECTION;
+    }
+
+    /** Whether it has a database. */
+    public static boolean isOfDatabase(byte type) {
+        return isOfKeys(type) || isOfStreams(type);
     }
 
     /** Whether it is an operation on a queue. */

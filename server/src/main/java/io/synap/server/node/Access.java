@@ -136,6 +136,7 @@ public final class Access extends ShardHolder {
             ensureServed(1L << index);
         }
         used |= 1L << index;
+        stamp(operation);
         long stamped = session.stamped(operation);
         session.admit(admission, operation, stamped, this);
         byte type = EncodedOperation.type(operation);
@@ -183,7 +184,6 @@ public final class Access extends ShardHolder {
      * ExpiredKeys#OPERATION_BYTES_MAX}; the names of the removed keys are logged. Does nothing if the node may not write.
      */
     Outcome advance(int index, long itemsMax) {
-        long proposed = expired.propose(itemsMax);
         Shard shard = node.shard(index);
         outcome.clear();
         if (!shard.locking().lockUnless(ShardLock.LONG)) {
@@ -193,6 +193,7 @@ public final class Access extends ShardHolder {
             if (!node.isServing() || !shard.isServed()) {
                 return outcome;
             }
+            long proposed = expired.propose(itemsMax, shard.databases().dueFirst());
             notices.apply(shard, proposed, now, outcome, log == null ? ValueSink.NONE : expired);
             append(shard, expired.applied(itemsMax, outcome.number()));
         } catch (Throwable fault) {
@@ -228,6 +229,7 @@ public final class Access extends ShardHolder {
         node.ensureServing();
         space.ensure();
         ensureServed(operations.shards());
+        stamp(operations);
         OperationBatch batch = session.stamped(operations);
         session.admit(admission, operations, batch, onlyIfAllAbsent, this);
         long shards = batch.shards();
@@ -258,6 +260,7 @@ public final class Access extends ShardHolder {
 
     /** As {@link #admit(long)}, for the size of these operations. */
     public void admit(OperationBatch batch) {
+        stamp(batch);
         admission.admit(batch, false, this);
     }
 
@@ -276,6 +279,7 @@ public final class Access extends ShardHolder {
     /** Applies and logs operations whose shards are all locked by this access. */
     public void applyLocked(OperationBatch batch) {
         session.ensureNone();
+        stamp(batch);
         admission.admitOnDisk(batch);
         unit.locks.takeMore(batch.shards());
         applyAll(batch, false);
@@ -313,6 +317,7 @@ public final class Access extends ShardHolder {
     public long flushAll(long flushOperation) {
         ensureServing();
         session.ensureNone();
+        stamp(flushOperation);
         long shards = lockServed();
         try {
             return applyToAll(flushOperation, shards);

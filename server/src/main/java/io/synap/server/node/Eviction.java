@@ -96,6 +96,7 @@ final class Eviction {
             long entry = shard.evictionCandidate(policy, bits, kept, access.now());
             if (entry != 0) {
                 operation = encodeDelete(entry);
+                EncodedOperation.setDatabase(operation, shard.shownDatabase());
             }
         } finally {
             shard.unlock();

@@ -25,9 +25,11 @@ final class ExpiredKeys implements ValueSink {
 
     private final NativeBuffer buffer = new NativeBuffer(1024);
     private int used;
+    private int database;
 
-    /** Starts a step with a maximum number of items; returns the operation to apply. */
-    long propose(long itemsMax) {
+    /** Starts a step with a maximum number of items, whose keys are all in one database; returns the operation to apply. */
+    long propose(long itemsMax, int ofKeys) {
+        database = ofKeys;
         buffer.shrinkTo(NAMES_BYTES_MAX);
         used = PREFIX_BYTES;
         return operation(itemsMax);
@@ -56,6 +58,7 @@ final class ExpiredKeys implements ValueSink {
         long target = buffer.address();
         EncodedOperation.putPrefix(
                 target, OperationType.ADVANCE, OperationFlags.HAS_ARGUMENT, 0, used - PREFIX_BYTES, 0, items);
+        EncodedOperation.setDatabase(target, database);
         return target;
     }
 }

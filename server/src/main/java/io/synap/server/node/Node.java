@@ -254,7 +254,7 @@ public final class Node {
                 waiters.wakeAll(shard);
             }
         } else {
-            waiters.ready(shard, kind, name);
+            waiters.ready(shard, shards[shard].shownDatabase(), kind, name);
         }
     }
 

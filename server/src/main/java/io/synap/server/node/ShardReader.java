@@ -3,10 +3,14 @@ package io.synap.server.node;
 import io.synap.engine.Lookahead;
 import io.synap.engine.Shard;
 import io.synap.engine.ShardLock;
+import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.EntryVisitor;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.ValueType;
 import io.synap.server.notify.NotificationRecorder;
 import io.synap.server.time.NodeTime;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +35,7 @@ public abstract sealed class ShardReader permits ShardHolder {
     private final BatchTime time;
     private final KeyScan keys;
     private @Nullable Shard open;
+    private int database;
 
     /** The shards that the present command has used by a name; bit i is shard i. */
     long used;
@@ -55,6 +60,29 @@ public abstract sealed class ShardReader permits ShardHolder {
 
     void readClock() {
         now = time.tick();
+    }
+
+    /** The database of the keys and rooms that are read and written. */
+    public int database() {
+        return database;
+    }
+
+    /** Changes the database, also within a unit. A shard that was obtained earlier must be obtained again. */
+    public void select(int number) {
+        database = number;
+    }
+
+    /** Gives an operation the database, if it is one on keys or rooms. */
+    final void stamp(long operation) {
+        if (database != 0 && OperationType.isOfDatabase(EncodedOperation.type(operation))) {
+            EncodedOperation.setDatabase(operation, database);
+        }
+    }
+
+    final void stamp(OperationBatch batch) {
+        for (int i = 0; database != 0 && i < batch.count(); i++) {
+            stamp(batch.operation(i));
+        }
     }
 
     /** The time of the current batch, on the scale of all times in the state. See {@link NodeTime}. */
@@ -119,6 +147,7 @@ public abstract sealed class ShardReader permits ShardHolder {
         if (!shard.locking().lockUnless(isPatient ? Integer.MAX_VALUE : ShardLock.LONG)) {
             throw node.holds().busy(shard.index());
         }
+        shard.show(database);
     }
 
     /** Whether {@link Access#begin} was called, and not yet {@link Access#commit}. */
@@ -225,6 +254,7 @@ public abstract sealed class ShardReader permits ShardHolder {
         if (shard == null) {
             throw new IllegalStateException("no shard is open");
         }
+        shard.show(database);
         return shard;
     }
 
@@ -249,6 +279,37 @@ public abstract sealed class ShardReader permits ShardHolder {
         return entry;
     }
 
+    /**
+     * As {@link #openEntry(long, int)}, for a key of one type.
+     *
+     * @throws SynapException WRONG_TYPE if it has another type, or if only a room has the name; then no shard is open
+     */
+    public long openEntry(long key, int keyLength, ValueType type) {
+        long entry = openEntry(key, keyLength);
+        if (!hasType(openShard(), entry, key, keyLength, type)) {
+            close();
+            throw new SynapException(ErrorCode.WRONG_TYPE);
+        }
+        return entry;
+    }
+
+    /**
+     * As {@link #findLocked(long, int)}, for a key of one type.
+     *
+     * @throws SynapException WRONG_TYPE if it has another type, or if only a room has the name
+     */
+    public long findLocked(long key, int keyLength, ValueType type) {
+        long entry = findLocked(key, keyLength);
+        if (!hasType(shard(Slots.shardOf(key, keyLength)), entry, key, keyLength, type)) {
+            throw new SynapException(ErrorCode.WRONG_TYPE);
+        }
+        return entry;
+    }
+
+    private boolean hasType(Shard shard, long entry, long key, int keyLength, ValueType type) {
+        return entry != 0 ? Entry.type(entry) == type : shard.streams().find(key, keyLength) == null;
+    }
+
     /** As {@link #openEntry}, without an effect on the key's access statistics. */
     public long peekEntry(long key, int keyLength) {
         return open(key, keyLength).peek(key, keyLength, now);
@@ -267,12 +328,16 @@ public abstract sealed class ShardReader permits ShardHolder {
 
     /** A shard by its index, to be read while this access has locked it. */
     public Shard shard(int index) {
-        return node.shard(index);
+        Shard shard = node.shard(index);
+        if ((unit.locks.held() & 1L << index) != 0) {
+            shard.show(database);
+        }
+        return shard;
     }
 
     /** Finds an entry in a shard that this access has locked; 0 if it is absent. */
     public long findLocked(long key, int keyLength) {
-        return node.shard(Slots.shardOf(key, keyLength)).find(key, keyLength, now);
+        return shard(Slots.shardOf(key, keyLength)).find(key, keyLength, now);
     }
 
     /**
@@ -283,15 +348,15 @@ public abstract sealed class ShardReader permits ShardHolder {
         return keys.scan(cursor, countHint, now, visitor);
     }
 
-    /** The number of keys, including expired ones that were not removed yet. Locks one shard after the other. */
+    /** The number of keys in the database, including expired ones that were not removed yet. Locks one shard after the other. */
     public long keyCount() {
         if (!node.repliesAwaitSync()) {
-            return node.engine().keyCount();
+            return node.engine().keyCount(database);
         }
         // What is counted must be safe before the client sees it.
         long sum = 0;
         for (int index = 0; index < Slots.SHARDS; index++) {
-            sum += openAt(index).keyCount();
+            sum += openAt(index).databases().keyCount(database);
             close();
         }
         return sum;

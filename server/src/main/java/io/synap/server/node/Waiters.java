@@ -46,7 +46,12 @@ public final class Waiters {
         boolean hasReady(int shard, byte[] queue);
     }
 
-    private record Name(Family.Kind kind, Bytes bytes, int shard) {}
+    private record Name(Family.Kind kind, Bytes bytes, int shard, int database) {
+        /** Only keys have a database here. The waiters of a room are all woken anyway, and each looks into its own database. */
+        Name {
+            database = kind == Family.Kind.KEY ? database : 0;
+        }
+    }
 
     /** A waiter in the line of one name. Its links are guarded by the name's entry in the map. */
     private static final class Place {
@@ -130,6 +135,11 @@ public final class Waiters {
 
     /** As {@link #add(Family.Kind, long, int, Executor, BooleanSupplier)}, for any of several names. */
     public Waiter add(Family.Kind kind, List<byte[]> names, Executor loop, BooleanSupplier attempt) {
+        return add(kind, 0, names, loop, attempt);
+    }
+
+    /** As {@link #add(Family.Kind, List, Executor, BooleanSupplier)}, for names in a database. */
+    public Waiter add(Family.Kind kind, int database, List<byte[]> names, Executor loop, BooleanSupplier attempt) {
         long more = names.stream()
                 .mapToLong(name -> NAME_OVERHEAD_BYTES + name.length)
                 .sum();
@@ -139,7 +149,7 @@ public final class Waiters {
         }
         Waiter waiter = new Waiter(loop, attempt, more);
         for (byte[] bytes : names) {
-            Name name = new Name(kind, Bytes.of(bytes), Slots.shardOf(bytes));
+            Name name = new Name(kind, Bytes.of(bytes), Slots.shardOf(bytes), database);
             Place place = new Place(name, waiter);
             waiter.places.add(place);
             lines.compute(name, (same, line) -> (line == null ? new Line() : line).add(place));
@@ -149,9 +159,9 @@ public final class Waiters {
     }
 
     /** Called by the engine under the shard's lock. */
-    void ready(int shard, Family.Kind kind, byte[] name) {
+    void ready(int shard, int database, Family.Kind kind, byte[] name) {
         if (counts.get(shard) > 0) {
-            wake(new Name(kind, Bytes.of(name), shard));
+            wake(new Name(kind, Bytes.of(name), shard, database));
         }
     }
 

@@ -172,6 +172,7 @@ public final class NotificationRecorder {
 
     /** Remembers what the operation is going to change. */
     private void look(Shard shard, long operation, long now) {
+        shard.show(EncodedOperation.database(operation));
         at(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         byte type = EncodedOperation.type(operation);
         domain = OperationType.isOfStreams(type) ? Domain.STREAM : Domain.KV;

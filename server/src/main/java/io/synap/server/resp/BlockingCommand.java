@@ -39,7 +39,7 @@ final class BlockingCommand {
         this.access = call.access();
         this.eventLoop = call.loop().eventLoop();
         this.attempt = attempt;
-        this.waiter = access.waiters().add(kind, names, eventLoop, this::wake);
+        this.waiter = access.waiters().add(kind, access.database(), names, eventLoop, this::wake);
     }
 
     /**

@@ -80,6 +80,7 @@ final class Call {
         missed = false;
         named = 0;
         from.client().executing(commandName);
+        access().select(from.client().database());
     }
 
     RespLoop loop() {

@@ -239,7 +239,7 @@ final class ClientCommands {
                 + " age=" + (now - client.createdMillis()) / 1000
                 + " idle=" + Math.max(0, now - client.activeMillis()) / 1000
                 + " flags=" + flags(connection)
-                + " db=0 sub=" + client.channels()
+                + " db=" + client.database() + " sub=" + client.channels()
                 + " psub=" + client.patterns()
                 + " ssub=" + client.shardChannels()
                 + " multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0"

@@ -23,6 +23,7 @@ final class ClientState implements AccessControl.Client {
 
     private String lastCommand = NO_COMMAND;
     private boolean resp3;
+    private int database;
     private final ConnectedClient who;
     private ReplyMode replyMode = ReplyMode.ON;
     private List<String> login = List.of();
@@ -168,6 +169,14 @@ final class ClientState implements AccessControl.Client {
         return user.isEmpty() ? "default" : user;
     }
 
+    int database() {
+        return database;
+    }
+
+    void select(int number) {
+        database = number;
+    }
+
     boolean isResp3() {
         return resp3;
     }
@@ -267,6 +276,7 @@ final class ClientState implements AccessControl.Client {
     void reset() {
         name = "";
         resp3 = false;
+        database = 0;
         replyMode = ReplyMode.ON;
         login = List.of();
         acceptsOlderData = false;

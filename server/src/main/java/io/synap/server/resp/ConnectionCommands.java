@@ -1,8 +1,5 @@
 package io.synap.server.resp;
 
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
-
 /** Commands about the connection, except CLIENT. Confined to one event loop. */
 final class ConnectionCommands {
     void register(CommandTable table) {
@@ -29,9 +26,9 @@ final class ConnectionCommands {
     }
 
     private static void select(Call call) {
-        if (call.smallInteger(1) != 0) {
-            throw new SynapException(ErrorCode.DB_OUT_OF_RANGE);
-        }
+        int database = DatabaseCommands.number(call.smallInteger(1));
+        call.caller().client().select(database);
+        call.access().select(database);
         call.reply().ok();
     }
 

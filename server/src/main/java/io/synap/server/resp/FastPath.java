@@ -141,7 +141,7 @@ final class FastPath {
             at = next;
         }
         if (keys > 1) {
-            lookahead.load();
+            lookahead.load(access.database());
         } else {
             lookahead.clear();
         }

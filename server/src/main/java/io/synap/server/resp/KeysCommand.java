@@ -70,6 +70,7 @@ final class KeysCommand {
     private void visit(long untilNanos) {
         Access access = loop.access();
         access.tick();
+        access.select(connection.client().database());
         int steps = 0;
         do {
             cursor = access.scan(cursor, STEP_KEYS, collector);

@@ -101,6 +101,9 @@ final class LeaderTunnels {
         if (!login.isEmpty()) {
             commands.add(List.of("AUTH", login.getFirst(), login.getLast()));
         }
+        if (state.database() != 0) {
+            commands.add(List.of("SELECT", Integer.toString(state.database())));
+        }
         String expected = OK.repeat(commands.size());
         Buffer answer = Buffer.buffer();
         long timer = vertx.setTimer(LeaderRoute.CONNECT_MILLIS_MAX, late -> socket.close());

@@ -62,6 +62,7 @@ final class LocalCaller implements Caller {
                 complete(reply);
             }
         } finally {
+            access.select(0);
             progress = call.takeProgress();
             reply.discard();
         }
@@ -104,6 +105,7 @@ final class LocalCaller implements Caller {
         } catch (RuntimeException wrong) {
             failed(wrong);
         } finally {
+            access.select(0);
             access.endBatch();
         }
     }

@@ -2,7 +2,7 @@ package io.synap.server.resp;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
-import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespText;
@@ -70,7 +70,7 @@ final class LoginCommands {
             reply.accept(call.reply());
             return;
         }
-        EventLoop loop = call.loop().eventLoop();
+        EventExecutor loop = call.loop().eventLoop();
         Suspension suspension = connection.suspend();
         connection.stops().add(ConnectionStops.LOGGING_IN);
         CompletableFuture<Identity> verified = !isBehind
@@ -200,6 +200,7 @@ final class LoginCommands {
             call.connection().subscriptions().clear();
         }
         client.reset();
+        call.access().select(0);
         call.loop().identified(call.connection(), authenticator.guest());
         call.reply().speak(false);
         call.reply().simple("RESET");

@@ -252,6 +252,7 @@ final class RespLoop {
         long before = commandCount;
         noted = access.lastWrite();
         access.tick();
+        access.select(connection.client().database());
         pauses.look();
         slow.begin(began);
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
@@ -336,6 +337,7 @@ final class RespLoop {
     boolean answer(RespConnection connection, long awaited, BlockingCommand.Attempt attempt) {
         noted = access.lastWrite();
         access.tick();
+        access.select(connection.client().database());
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
         executing = true;
         try {
@@ -376,6 +378,7 @@ final class RespLoop {
             throw new IllegalStateException("the request of a postponed command is missing");
         }
         access.tick();
+        access.select(connection.client().database());
         if (!dispatch(connection, started.arguments())) {
             started.hold();
         }

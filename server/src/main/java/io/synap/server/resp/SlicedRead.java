@@ -82,6 +82,7 @@ final class SlicedRead {
         long began = System.nanoTime();
         try {
             loop.access().tick();
+            loop.access().select(connection.client().database());
             while (position < parts.size() && System.nanoTime() - began < TimeSlices.SLICE_NANOS) {
                 slice(parts.get(position));
             }

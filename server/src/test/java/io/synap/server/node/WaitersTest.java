@@ -34,7 +34,7 @@ final class WaitersTest {
             wait("w" + i, JOBS);
         }
         for (; messages < 1_000; messages++) {
-            waiters.ready(Slots.shardOf(JOBS), Kind.QUEUE, JOBS);
+            waiters.ready(Slots.shardOf(JOBS), 0, Kind.QUEUE, JOBS);
         }
         assertThat(loop).hasSize(Waiters.WOKEN_MAX);
         run();
@@ -72,7 +72,7 @@ final class WaitersTest {
         wait("one", JOBS);
         wait("two", JOBS);
         messages = 1;
-        waiters.ready(Slots.shardOf(JOBS), Kind.QUEUE, JOBS);
+        waiters.ready(Slots.shardOf(JOBS), 0, Kind.QUEUE, JOBS);
         messages = 0;
         run();
         assertThat(served).isEmpty();
@@ -85,7 +85,7 @@ final class WaitersTest {
         Waiters.Waiter one = wait("one", JOBS);
         wait("two", JOBS);
         messages = 1;
-        waiters.ready(Slots.shardOf(JOBS), Kind.QUEUE, JOBS);
+        waiters.ready(Slots.shardOf(JOBS), 0, Kind.QUEUE, JOBS);
         one.cancel();
         run();
         assertThat(served).containsExactly("two");
@@ -95,8 +95,8 @@ final class WaitersTest {
     void otherNamesAndKindsWakeNobody() {
         wait("one", JOBS);
         messages = 1;
-        waiters.ready(Slots.shardOf(MAIL), Kind.QUEUE, MAIL);
-        waiters.ready(Slots.shardOf(JOBS), Kind.ROOM, JOBS);
+        waiters.ready(Slots.shardOf(MAIL), 0, Kind.QUEUE, MAIL);
+        waiters.ready(Slots.shardOf(JOBS), 0, Kind.ROOM, JOBS);
         assertThat(loop).isEmpty();
     }
 
@@ -115,7 +115,7 @@ final class WaitersTest {
         for (String name : List.of("one", "two")) {
             waiters.add(Kind.ROOM, List.of(JOBS), loop::add, () -> served.add(name));
         }
-        waiters.ready(Slots.shardOf(JOBS), Kind.ROOM, JOBS);
+        waiters.ready(Slots.shardOf(JOBS), 0, Kind.ROOM, JOBS);
         run();
         assertThat(served).containsExactly("one", "two");
     }
@@ -213,7 +213,7 @@ final class WaitersTest {
 
     private void publish(byte[] queue, int count) {
         messages += count;
-        waiters.ready(Slots.shardOf(queue), Kind.QUEUE, queue);
+        waiters.ready(Slots.shardOf(queue), 0, Kind.QUEUE, queue);
         run();
     }
 

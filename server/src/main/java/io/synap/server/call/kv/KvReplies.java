@@ -272,7 +272,7 @@ public final class KvReplies {
                 .name("total_keys")
                 .number(keyCount())
                 .name("expiring_keys")
-                .number(engine.expiringKeyCount())
+                .number(engine.expiringKeyCount(0))
                 .name("total_memory_bytes")
                 .number(engine.usedBytes())
                 .name("operations")

@@ -1,0 +1,126 @@
+package io.synap.engine;
+
+import io.synap.engine.kv.AccessClock;
+import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.KeySpace;
+import io.synap.engine.memory.KeyHash;
+import io.synap.engine.memory.PagePool;
+import io.synap.protocol.state.Sample;
+import java.util.Arrays;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys of a shard, by database. Confined to the shard's lock, except the counts.
+ *
+ * <p>A database is made at its first use. That is no change of the state: an empty database equals one that does not exist.
+ */
+public final class Databases {
+    final AccessClock accessClock;
+    private final PagePool pool;
+    private final long hashSeed;
+    /** By number, up to the highest one that is made. It is replaced as a whole. */
+    private volatile @Nullable Database[] made = new Database[0];
+
+    Databases(PagePool pool, long hashSeed, AccessClock accessClock) {
+        this.pool = pool;
+        this.hashSeed = hashSeed;
+        this.accessClock = accessClock;
+    }
+
+    Database get(int number) {
+        Database present = find(number);
+        if (present == null) {
+            present = new Database(new KeySpace(pool, hashSeed, accessClock));
+            @Nullable Database[] next = Arrays.copyOf(made, Math.max(made.length, number + 1));
+            next[number] = present;
+            made = next;
+        }
+        return present;
+    }
+
+    /** Null if it was never used. */
+    @Nullable
+    Database find(int number) {
+        @Nullable Database[] all = made;
+        return number < all.length ? all[number] : null;
+    }
+
+    /** The number of keys in a database, including expired ones that are not removed yet. */
+    public long keyCount(int number) {
+        Database database = find(number);
+        return database == null ? 0 : database.keys.keyCount.get();
+    }
+
+    /** The number of keys with a deadline in a database. */
+    public long expiringKeyCount(int number) {
+        Database database = find(number);
+        return database == null ? 0 : database.keys.expiringKeyCount.get();
+    }
+
+    long sum(ToLongFunction<KeySpace> count) {
+        long sum = 0;
+        for (Database database : made) {
+            sum += database == null ? 0 : count.applyAsLong(database.keys);
+        }
+        return sum;
+    }
+
+    /** The database in which something expires first; the lowest one if several do. */
+    public int dueFirst() {
+        int first = 0;
+        for (int number = 1; number < made.length; number++) {
+            first = nextDeadline(number) < nextDeadline(first) ? number : first;
+        }
+        return first;
+    }
+
+    long nextDeadline(int number) {
+        Database database = find(number);
+        return database == null ? Long.MAX_VALUE : database.keys.deadlines.firstMajor();
+    }
+
+    /** The database with the best candidate for eviction, see {@link Shard#evictionCandidate}. */
+    int toEvictFrom(EvictionPolicy policy, long random, long spared, long time) {
+        int best = 0;
+        long highest = Long.MIN_VALUE;
+        for (int number = 0; made.length > 1 && number < made.length; number++) {
+            long entry = keyCount(number) == 0 ? 0 : get(number).walk.evictionCandidate(policy, random, spared, time);
+            if (entry != 0) {
+                long rank = policy == EvictionPolicy.VOLATILE_TTL
+                        ? -Entry.deadline(entry)
+                        : accessClock.coldness(entry, time);
+                // Databases take turns among equally good candidates.
+                if (rank > highest || (rank == highest && (random >>> number & 1) != 0)) {
+                    best = number;
+                    highest = rank;
+                }
+            }
+        }
+        return best;
+    }
+
+    long digest(Sample sample) {
+        long digest = get(0).keys.digest(sample);
+        for (int number = 1; number < made.length; number++) {
+            if (keyCount(number) > 0) {
+                digest = KeyHash.mix(
+                        KeyHash.mix(digest, number), get(number).keys.digest(sample));
+            }
+        }
+        return digest;
+    }
+
+    boolean tidy() {
+        return sum(keys -> keys.tidy() ? 1 : 0) > 0;
+    }
+
+    void clear() {
+        for (Database database : made) {
+            if (database != null) {
+                database.keys.clear();
+            }
+        }
+    }
+}
