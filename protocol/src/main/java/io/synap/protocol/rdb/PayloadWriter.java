@@ -1,0 +1,77 @@
+package io.synap.protocol.rdb;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the payload of DUMP for one value, which has at least one item. Confined to its owner. Redis 7.0 and all later
+ * servers read it, except a hash with deadlines of fields: that has the format of Valkey 9.
+ */
+public final class PayloadWriter {
+
+    private final RdbOutput out = new RdbOutput();
+    private final boolean hasFieldDeadlines;
+    private @Nullable StreamWriter stream;
+    private int counter;
+
+    /** @param hasFieldDeadlines whether it is a hash in which a field has a deadline */
+    public PayloadWriter(boolean hasFieldDeadlines) {
+        this.hasFieldDeadlines = hasFieldDeadlines;
+    }
+
+    public static byte[] of(List<Item> items) {
+        PayloadWriter writer =
+                new PayloadWriter(items.stream().anyMatch(item -> item instanceof Item.Field at && at.deadline() != 0));
+        items.forEach(writer::add);
+        return writer.finish();
+    }
+
+    public void add(Item item) {
+        switch (item) {
+            case Item.Text text -> {
+                out.write(RdbTypes.STRING);
+                out.stringOrInteger(text.value());
+            }
+            case Item.Element element -> next(RdbTypes.LIST, element.value());
+            case Item.Member member -> next(RdbTypes.SET, member.name());
+            case Item.Scored scored -> {
+                next(RdbTypes.SORTED_SET, scored.name());
+                out.littleEndian(Double.doubleToRawLongBits(scored.score()), 8);
+            }
+            case Item.Field field -> {
+                next(hasFieldDeadlines ? RdbTypes.HASH_OF_VALKEY : RdbTypes.HASH, field.name());
+                out.string(field.value());
+                out.littleEndian(field.deadline() == 0 ? -1 : field.deadline(), hasFieldDeadlines ? 8 : 0);
+            }
+            case Item.Event event -> stream().add(event);
+            case Item.Counters counters -> stream().add(counters);
+            case Item.Group group -> stream().add(group);
+            case Item.Reader reader -> stream().add(reader);
+            case Item.Pending pending -> stream().add(pending);
+            case Item.Unsupported unsupported -> throw new IllegalArgumentException(unsupported.reason());
+        }
+    }
+
+    private void next(int type, byte[] first) {
+        if (out.size() == 0) {
+            out.write(type);
+            counter = out.counter();
+        }
+        out.increment(counter);
+        out.string(first);
+    }
+
+    private StreamWriter stream() {
+        if (stream == null) {
+            stream = new StreamWriter(out);
+        }
+        return stream;
+    }
+
+    public byte[] finish() {
+        if (stream != null) {
+            stream.endGroup();
+        }
+        return out.sealed(hasFieldDeadlines ? Payload.VERSION_OF_VALKEY : Payload.VERSION);
+    }
+}

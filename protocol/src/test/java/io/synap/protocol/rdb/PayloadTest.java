@@ -1,0 +1,112 @@
+package io.synap.protocol.rdb;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.protocol.rdb.Item.StreamId;
+import java.io.ByteArrayInputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The server's tests exchange payloads and files with Redis and Valkey. These cover what those servers do not write. */
+final class PayloadTest {
+
+    private static final int STRING_BYTES_MAX = 1024;
+
+    private static final byte[] A = {'a'};
+    private static final byte[] B = {'b'};
+
+    private static final List<Item> STREAM = List.of(
+            new Item.Event(new StreamId(1, 1), List.of(A, B)),
+            new Item.Event(new StreamId(-1, 0), List.of(B, A, A, new byte[200])),
+            new Item.Counters(new StreamId(-1, 7), 5, new StreamId(1, 0)),
+            new Item.Group(A, new StreamId(1, 1), -1),
+            new Item.Reader(A, B, 1000),
+            new Item.Pending(A, B, new StreamId(1, 1), 900, 3));
+
+    private static List<Item> read(byte[] payload) {
+        List<Item> items = new ArrayList<>();
+        Payload.readValue(new ByteArrayInputStream(payload), payload.length, STRING_BYTES_MAX, items::add);
+        return items;
+    }
+
+    private static byte[] sealed(String hex) {
+        RdbOutput out = new RdbOutput();
+        out.writeBytes(HexFormat.of().parseHex(hex.replace(" ", "")));
+        return out.sealed(Payload.VERSION);
+    }
+
+    private static void assertItems(byte[] payload, Item... expected) {
+        assertThat(read(payload)).usingRecursiveComparison().isEqualTo(List.of(expected));
+    }
+
+    @Test
+    void checksumIsThatOfRedis() {
+        assertThat(Crc64.update(0, ByteBuffer.wrap("123456789".getBytes(ISO_8859_1))))
+                .isEqualTo(0xe9c6_d914_c4b8_d9caL);
+    }
+
+    @Test
+    void streamIsReadAsItWasWritten() {
+        assertItems(PayloadWriter.of(STREAM), STREAM.toArray(Item[]::new));
+    }
+
+    @Test
+    void encodingsOfEarlierVersionsAreRead() {
+        // A hash in a ziplist, and a sorted set whose scores are texts.
+        assertItems(
+                sealed("0d 12 12000000 0d000000 0200 00 01 61 03 c0 18fc ff"),
+                new Item.Field(A, "-1000".getBytes(ISO_8859_1), 0));
+        assertItems(
+                sealed("03 02 0161 03 312e35 0162 ff"),
+                new Item.Scored(A, 1.5),
+                new Item.Scored(B, Double.NEGATIVE_INFINITY));
+    }
+
+    @Test
+    void valueOfAModuleIsSkippedByItsName() {
+        assertItems(
+                sealed("07 81 bde72da2bb1eb400 02 02 05 0165 03 00000000 00"),
+                new Item.Unsupported("it has the type vectorset of a module"));
+    }
+
+    @Test
+    void largeStringIsSkipped() {
+        byte[] payload = PayloadWriter.of(List.of(new Item.Text(new byte[STRING_BYTES_MAX + 1])));
+
+        assertThat(read(payload).getFirst()).isEqualTo(new Item.Unsupported("it has a part of more than 1024 bytes"));
+    }
+
+    @Test
+    void lengthsBeyondTheInputAreRefused() {
+        for (String hex : List.of("00 80 7fffffff", "01 81 ffffffffffffffff", "00 c3 02 80 7fffffff 0061")) {
+            assertThatThrownBy(() -> read(sealed(hex))).isInstanceOf(RdbException.class);
+        }
+    }
+
+    @Test
+    void everyCutAndEveryChangedBitIsRefused() {
+        byte[] payload = PayloadWriter.of(STREAM);
+        for (int at = 0; at < payload.length; at++) {
+            byte[] cut = Arrays.copyOf(payload, at);
+            assertThatThrownBy(() -> read(cut)).isInstanceOf(RdbException.class);
+            byte[] changed = payload.clone();
+            for (int bit = 0; bit < 8; bit++) {
+                changed[at] = (byte) (payload[at] ^ (1 << bit));
+                assertThatThrownBy(() -> read(changed)).isInstanceOf(RdbException.class);
+                assertThat(Payload.isIntact(ByteBuffer.wrap(changed))).isFalse();
+            }
+        }
+    }
+
+    @Test
+    void librariesAreReadAsTheyWereWritten() {
+        assertThat(Payload.libraries(Payload.ofLibraries(List.of(A, B)), STRING_BYTES_MAX))
+                .containsExactly(A, B);
+    }
+}
