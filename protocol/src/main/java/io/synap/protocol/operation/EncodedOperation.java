@@ -11,7 +11,8 @@ import io.synap.protocol.memory.Memory;
  *  1  u8   database        of a key or a room; otherwise 0
  *  2  u16  flags           {@link OperationFlags}
  *  4  u16  key length      bytes, 0 if the operation has no key
- *  6  u16  reserved, 0
+ *  6  u8   event           for notifications and the change feed; 0 for the usual one
+ *  7  u8   reserved, 0
  *  8  u32  value length    bytes
  * 12  i64  deadline        only with HAS_DEADLINE
  *     i64  argument        only with HAS_ARGUMENT
@@ -33,6 +34,19 @@ public final class EncodedOperation {
     public static final int DATABASES = 16;
 
     private EncodedOperation() {}
+
+    public static int event(long operation) {
+        return Memory.getUnsignedByte(operation + 6);
+    }
+
+    public static void setEvent(long operation, int event) {
+        Memory.putByte(operation + 6, (byte) event);
+    }
+
+    /** The feature level that a reader of the operation must understand. */
+    public static int level(long operation) {
+        return database(operation) != 0 || event(operation) != 0 ? 2 : OperationType.level(type(operation));
+    }
 
     public static int database(long operation) {
         return Memory.getUnsignedByte(operation + 1);

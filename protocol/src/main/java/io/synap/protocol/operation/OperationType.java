@@ -178,6 +178,14 @@ public final class OperationType {
         return (type >= SET && type <= COLLECTION) || (type >= QUEUE_FIRST && type < IMAGE_FIRST);
     }
 
+    /** The feature level from which an operation exists. */
+    static int level(byte type) {
+        boolean second = type == COLLECTION
+                || (type > QUEUE_REMOVE && type < STREAM_FIRST)
+                || (type > ROOM_SET_ID && type < SHARED_FIRST);
+        return second ? 2 : 1;
+    }
+
     /** Whether it is an operation on keys. */
     public static boolean isOfKeys(byte type) {
         return type < ADVANCE || type == TAKE || type == COLLECTION;

@@ -11,6 +11,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.ValueType;
+import io.synap.server.notify.KeyEvent;
 import io.synap.server.notify.NotificationRecorder;
 import io.synap.server.time.NodeTime;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,7 @@ public abstract sealed class ShardReader permits ShardHolder {
     private final BatchTime time;
     private final KeyScan keys;
     private @Nullable Shard open;
+    private @Nullable KeyEvent event;
     private int database;
 
     /** The shards that the present command has used by a name; bit i is shard i. */
@@ -72,15 +74,24 @@ public abstract sealed class ShardReader permits ShardHolder {
         database = number;
     }
 
-    /** Gives an operation the database, if it is one on keys or rooms. */
+    /** Names the event of the next operation of this command, for notifications and the change feed. */
+    public void event(KeyEvent next) {
+        event = next;
+    }
+
+    /** Gives an operation its event, and the database if it is one on keys or rooms. */
     final void stamp(long operation) {
+        if (event != null) {
+            event.writeTo(operation);
+            event = null;
+        }
         if (database != 0 && OperationType.isOfDatabase(EncodedOperation.type(operation))) {
             EncodedOperation.setDatabase(operation, database);
         }
     }
 
     final void stamp(OperationBatch batch) {
-        for (int i = 0; database != 0 && i < batch.count(); i++) {
+        for (int i = 0; i < batch.count(); i++) {
             stamp(batch.operation(i));
         }
     }
@@ -192,6 +203,7 @@ public abstract sealed class ShardReader permits ShardHolder {
     /** A command begins, see {@link #refusalToRepeat}. */
     public void beginCommand() {
         used = 0;
+        event = null;
         hasChanged = false;
         refused = 0;
     }

@@ -5,8 +5,7 @@ import java.util.Optional;
 /**
  * The events to publish and their channels, as in Redis' setting {@code notify-keyspace-events}. Immutable.
  *
- * <p>Source: redis.io, "Redis keyspace notifications". Letters for types that this server does not have are accepted and
- * have no effect.
+ * <p>Source: redis.io, "Redis keyspace notifications". The letter for modules is accepted and has no effect.
  */
 public record EventClasses(int bits) {
     /** Publishes nothing. */
@@ -19,6 +18,10 @@ public record EventClasses(int bits) {
     static final int KEYEVENT = bit('E');
     static final int GENERIC = bit('g');
     static final int STRING = bit('$');
+    static final int LIST = bit('l');
+    static final int SET = bit('s');
+    static final int HASH = bit('h');
+    static final int SORTED_SET = bit('z');
     static final int EXPIRED = bit('x');
     static final int EVICTED = bit('e');
     static final int STREAM = bit('t');

@@ -1,9 +1,11 @@
 package io.synap.server.notify;
 
+import io.synap.protocol.operation.EncodedOperation;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
-/** The events of keys and rooms by Redis' names. */
-enum KeyEvent {
+/** The events of keys and rooms by Redis' names. The order is part of the on-disk format. */
+public enum KeyEvent {
     SET(EventClasses.STRING),
     APPEND(EventClasses.STRING),
     SETRANGE(EventClasses.STRING),
@@ -29,7 +31,52 @@ enum KeyEvent {
     XGROUP_SETID("xgroup-setid"),
     XGROUP_DESTROY("xgroup-destroy"),
     XGROUP_CREATECONSUMER("xgroup-createconsumer"),
-    XGROUP_DELCONSUMER("xgroup-delconsumer");
+    XGROUP_DELCONSUMER("xgroup-delconsumer"),
+    MOVE_FROM(EventClasses.GENERIC),
+    MOVE_TO(EventClasses.GENERIC),
+    RESTORE(EventClasses.GENERIC),
+    SETBIT(EventClasses.STRING),
+    PFADD(EventClasses.STRING),
+    HSET(EventClasses.HASH),
+    HDEL(EventClasses.HASH),
+    HINCRBY(EventClasses.HASH),
+    HINCRBYFLOAT(EventClasses.HASH),
+    HEXPIRE(EventClasses.HASH),
+    HPERSIST(EventClasses.HASH),
+    HEXPIRED(EventClasses.HASH),
+    LPUSH(EventClasses.LIST),
+    RPUSH(EventClasses.LIST),
+    LPOP(EventClasses.LIST),
+    RPOP(EventClasses.LIST),
+    LINSERT(EventClasses.LIST),
+    LSET(EventClasses.LIST),
+    LREM(EventClasses.LIST),
+    LTRIM(EventClasses.LIST),
+    SORTSTORE(EventClasses.LIST),
+    SADD(EventClasses.SET),
+    SREM(EventClasses.SET),
+    SPOP(EventClasses.SET),
+    SINTERSTORE(EventClasses.SET),
+    SUNIONSTORE(EventClasses.SET),
+    SDIFFSTORE(EventClasses.SET),
+    ZADD(EventClasses.SORTED_SET),
+    ZINCR(EventClasses.SORTED_SET),
+    ZREM(EventClasses.SORTED_SET),
+    ZPOPMIN(EventClasses.SORTED_SET),
+    ZPOPMAX(EventClasses.SORTED_SET),
+    ZREMRANGEBYRANK(EventClasses.SORTED_SET),
+    ZREMRANGEBYSCORE(EventClasses.SORTED_SET),
+    ZREMRANGEBYLEX(EventClasses.SORTED_SET),
+    ZINTERSTORE(EventClasses.SORTED_SET),
+    ZUNIONSTORE(EventClasses.SORTED_SET),
+    ZDIFFSTORE(EventClasses.SORTED_SET),
+    ZRANGESTORE(EventClasses.SORTED_SET),
+    GEORADIUSSTORE(EventClasses.SORTED_SET),
+    GEOSEARCHSTORE(EventClasses.SORTED_SET),
+    /** For the further operations of a change that takes several. */
+    NONE(0);
+
+    private static final KeyEvent[] ALL = values();
 
     private final int bit;
     private final String text;
@@ -44,13 +91,25 @@ enum KeyEvent {
         this.text = streamEvent;
     }
 
+    /** The event that an operation names; null if it has the usual event of its type. */
+    public static @Nullable KeyEvent named(long operation) {
+        int code = EncodedOperation.event(operation);
+        return code == 0 ? null : ALL[code - 1];
+    }
+
+    /** Makes this the event of an operation. */
+    @SuppressWarnings("EnumOrdinal") // The order is fixed.
+    public void writeTo(long operation) {
+        EncodedOperation.setEvent(operation, ordinal() + 1);
+    }
+
     /** Its class, as a bit of {@link EventClasses}. */
     int bit() {
         return bit;
     }
 
     /** The message in channels of keys, and the last part of the event's channel. */
-    String text() {
+    public String text() {
         return text;
     }
 }

@@ -8,6 +8,7 @@ import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespText;
+import io.synap.server.collection.Request;
 import io.synap.server.command.AllowedNames;
 import io.synap.server.kv.KvCommands;
 import io.synap.server.node.Access;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The command that is being executed, with its arguments, connection and reply. Confined to one event loop, which
  * reuses it; a handler must not keep it or its arguments after it returns.
  */
-final class Call {
+final class Call implements Request {
     /** Arguments whose {@link Argument} is reused from call to call; names are among the first ones. */
     private static final int REUSED_ARGUMENTS = 16;
 
@@ -36,6 +37,7 @@ final class Call {
     private RespArguments arguments = new RespArguments();
     private @Nullable Caller caller;
     private String name = "";
+    private boolean atomic;
     private boolean postponed;
     private @Nullable Progress progress;
     private boolean missed;
@@ -77,6 +79,7 @@ final class Call {
         name = commandName;
         postponed = false;
         progress = from.progress();
+        atomic = access().isInUnit();
         missed = false;
         named = 0;
         from.client().executing(commandName);
@@ -87,7 +90,8 @@ final class Call {
         return loop;
     }
 
-    Reply reply() {
+    @Override
+    public Reply reply() {
         return reply;
     }
 
@@ -103,12 +107,18 @@ final class Call {
         return receiver;
     }
 
-    Access access() {
+    @Override
+    public Access access() {
         return kv.access();
     }
 
     Caller caller() {
         return Objects.requireNonNull(caller);
+    }
+
+    @Override
+    public boolean isAtomic() {
+        return atomic;
     }
 
     boolean hasConnection() {
@@ -128,7 +138,8 @@ final class Call {
     }
 
     /** The command's name in error messages; a subcommand follows a bar, as in {@code client|list}. */
-    String name() {
+    @Override
+    public String name() {
         return name;
     }
 
@@ -138,15 +149,18 @@ final class Call {
         caller().client().executing(full);
     }
 
-    int count() {
+    @Override
+    public int count() {
         return arguments.count();
     }
 
-    long address(int index) {
+    @Override
+    public long address(int index) {
         return arguments.address(index);
     }
 
-    int length(int index) {
+    @Override
+    public int length(int index) {
         return arguments.length(index);
     }
 
@@ -160,7 +174,8 @@ final class Call {
         return argument(index);
     }
 
-    boolean is(int index, String upper) {
+    @Override
+    public boolean is(int index, String upper) {
         return arguments.is(index, upper);
     }
 
@@ -170,7 +185,8 @@ final class Call {
     }
 
     /** An argument of ASCII characters; each other byte becomes one character. */
-    String text(int index) {
+    @Override
+    public String text(int index) {
         return arguments.latin1(index);
     }
 
@@ -203,7 +219,8 @@ final class Call {
      *
      * @throws SynapException KEY_TOO_LARGE if it is too long, NO_PERMISSION if the client may not use it in this command
      */
-    long key(int index) {
+    @Override
+    public long key(int index) {
         if (!allowed.isAll()) {
             allowed.require(argument(index));
         }
@@ -214,7 +231,8 @@ final class Call {
     }
 
     /** A 64-bit integer. Throws NOT_INTEGER if the argument is not one. */
-    long integer(int index) {
+    @Override
+    public long integer(int index) {
         long address = arguments.address(index);
         int length = arguments.length(index);
         if (!RespText.isLong(address, length)) {
@@ -224,7 +242,8 @@ final class Call {
     }
 
     /** A 64-bit integer, or the other value if the argument is not one. */
-    long integerOr(int index, long otherwise) {
+    @Override
+    public long integerOr(int index, long otherwise) {
         long address = arguments.address(index);
         int length = arguments.length(index);
         return RespText.isLong(address, length) ? RespText.toLong(address, length) : otherwise;
@@ -251,7 +270,8 @@ final class Call {
         return Math.min(timeout, Long.MAX_VALUE - access().now());
     }
 
-    boolean same(int left, int right) {
+    @Override
+    public boolean same(int left, int right) {
         return length(left) == length(right) && Memory.same(address(left), address(right), length(left));
     }
 
@@ -278,7 +298,8 @@ final class Call {
     }
 
     /** Whether the log has space for this size. If not, the command must return, and is called again. */
-    boolean hasLogSpace(long bytes) {
+    @Override
+    public boolean hasLogSpace(long bytes) {
         postponed = !access().hasLogSpace(bytes);
         if (postponed) {
             caller().awaitLog();
@@ -290,7 +311,8 @@ final class Call {
      * Counts steps of about a microsecond each, and returns whether other connections have their turn. Then the command
      * must return, and is called again to continue with its {@link #progress}.
      */
-    boolean isSliceOver(int steps) {
+    @Override
+    public boolean isSliceOver(int steps) {
         postponed = progress().isSliceOver(steps);
         if (postponed) {
             caller().awaitTurn();
@@ -304,7 +326,8 @@ final class Call {
     }
 
     /** Counts the command as a miss: it reads a key that does not exist. */
-    void missed() {
+    @Override
+    public void missed() {
         missed = true;
     }
 
@@ -325,7 +348,8 @@ final class Call {
     }
 
     /** Replies with the error if an operation was rejected, and returns whether it was. */
-    boolean rejected(Outcome outcome) {
+    @Override
+    public boolean rejected(Outcome outcome) {
         ErrorCode error = outcome.rejection();
         if (error == null) {
             return false;
@@ -354,7 +378,8 @@ final class Call {
         }
     }
 
-    SynapException arity() {
+    @Override
+    public SynapException arity() {
         return arity(name);
     }
 

@@ -3,6 +3,7 @@ package io.synap.server.resp;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
+import io.synap.server.collection.CollectionCommands;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandFlag;
 import io.synap.server.command.CommandSpec;
@@ -29,6 +30,7 @@ final class CommandTable {
         new LimitCommands().register(table);
         new KeyCommands(rooms, new TopicCommands(access, TopicLimits.DEFAULTS)).register(table);
         new KeyspaceCommands(shared.node().newRandom()).register(table);
+        CollectionCommands.register((name, handler) -> table.add(name, handler::execute));
         new ObjectCommands().register(table);
         addRooms(table, shared, rooms, metrics);
         new QueueAdminCommands().register(table);

@@ -8,13 +8,14 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.resp.RespText;
+import io.synap.server.collection.Replies;
 import java.nio.charset.StandardCharsets;
 
 /**
  * Writes the replies of a batch in RESP2 or RESP3. Confined to one event loop, which has one for all its connections, since
  * batches do not overlap.
  */
-final class Reply extends ReplyBuffer {
+final class Reply extends ReplyBuffer implements Replies {
     private static final long OK = NameTable.word("+OK\r\n", 0);
     private static final long NULL_BULK = NameTable.word("$-1\r\n", 0);
     private static final long NULL_ARRAY = NameTable.word("*-1\r\n", 0);
@@ -44,7 +45,8 @@ final class Reply extends ReplyBuffer {
         resp3 = speaksResp3;
     }
 
-    boolean isResp3() {
+    @Override
+    public boolean isResp3() {
         return resp3;
     }
 
@@ -53,13 +55,15 @@ final class Reply extends ReplyBuffer {
         return errors;
     }
 
-    void ok() {
+    @Override
+    public void ok() {
         long target = reserve(8);
         Memory.putLong(target, OK);
         at = target + 5;
     }
 
-    void nullBulk() {
+    @Override
+    public void nullBulk() {
         long target = reserve(8);
         if (resp3) {
             putNull(target);
@@ -69,7 +73,8 @@ final class Reply extends ReplyBuffer {
         }
     }
 
-    void nullArray() {
+    @Override
+    public void nullArray() {
         long target = reserve(8);
         if (resp3) {
             putNull(target);
@@ -84,24 +89,29 @@ final class Reply extends ReplyBuffer {
         at = RespText.putCrLf(target + 1);
     }
 
-    void integer(long value) {
+    @Override
+    public void integer(long value) {
         header(':', value);
     }
 
-    void integer(boolean value) {
+    @Override
+    public void integer(boolean value) {
         header(':', value ? 1 : 0);
     }
 
-    void simple(String text) {
+    @Override
+    public void simple(String text) {
         line('+', text);
     }
 
-    void array(int elements) {
+    @Override
+    public void array(int elements) {
         header('*', elements);
     }
 
     /** Begins a map; in RESP2 it is an array of names and values. */
-    void map(int pairs) {
+    @Override
+    public void map(int pairs) {
         header(resp3 ? '%' : '*', resp3 ? pairs : 2L * pairs);
     }
 
@@ -128,31 +138,36 @@ final class Reply extends ReplyBuffer {
         integer(value);
     }
 
-    void set(int elements) {
+    @Override
+    public void set(int elements) {
         header(resp3 ? '~' : '*', elements);
     }
 
-    void bulk(String text) {
+    @Override
+    public void bulk(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         header('$', bytes.length);
         raw(bytes);
         crLf();
     }
 
-    void bulk(byte[] bytes) {
+    @Override
+    public void bulk(byte[] bytes) {
         header('$', bytes.length);
         raw(bytes);
         crLf();
     }
 
-    void bulk(long address, int length) {
+    @Override
+    public void bulk(long address, int length) {
         header('$', length);
         raw(address, length);
         crLf();
     }
 
     /** A number as a bulk string. */
-    void decimal(long number) {
+    @Override
+    public void decimal(long number) {
         header('$', RespText.length(number));
         long target = reserve(HEADER_BYTES_MAX);
         at = RespText.putCrLf(RespText.putLong(target, number));

@@ -43,7 +43,7 @@ abstract sealed class ReplyBuffer permits Reply {
     }
 
     /** The number of bytes so far, including large values. */
-    long bytes() {
+    public long bytes() {
         return partBytes + (at - segmentStart);
     }
 

@@ -18,6 +18,11 @@ final class RedisProcess implements AutoCloseable {
 
     /** Starts one and waits until it answers; null when Redis is not installed. */
     static @Nullable RedisProcess start() throws IOException {
+        return start("redis-server");
+    }
+
+    /** @param program Redis or Valkey, on the PATH */
+    static @Nullable RedisProcess start(String program) throws IOException {
         int port;
         try (ServerSocket free = new ServerSocket(0)) {
             port = free.getLocalPort();
@@ -25,17 +30,7 @@ final class RedisProcess implements AutoCloseable {
         Process process;
         try {
             process = new ProcessBuilder(
-                            "redis-server",
-                            "--port",
-                            "" + port,
-                            "--bind",
-                            "127.0.0.1",
-                            "--save",
-                            "",
-                            "--appendonly",
-                            "no",
-                            "--databases",
-                            "1")
+                            program, "--port", "" + port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no")
                     .redirectErrorStream(true)
                     .start();
         } catch (IOException notInstalled) {
@@ -48,7 +43,7 @@ final class RedisProcess implements AutoCloseable {
                 return new RedisProcess(process, port);
             }
         }
-        throw new IOException("redis-server did not start");
+        throw new IOException(program + " did not start");
     }
 
     int port() {

@@ -1,0 +1,70 @@
+package io.synap.server.collection;
+
+import io.synap.engine.family.Outcome;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.node.Access;
+import io.synap.server.notify.KeyEvent;
+
+/**
+ * A command with its arguments; argument 0 is its name. Confined to one thread, which reuses it: a handler must not keep it or its
+ * arguments after it returns.
+ */
+public interface Request {
+
+    Access access();
+
+    Replies reply();
+
+    /** The command's name in error messages. */
+    String name();
+
+    int count();
+
+    long address(int index);
+
+    int length(int index);
+
+    /**
+     * The address of an argument that is a key.
+     *
+     * @throws SynapException KEY_TOO_LARGE, or NO_PERMISSION if the client may not use it in this command
+     */
+    long key(int index);
+
+    /** Whether an argument is this word, in any case. */
+    boolean is(int index, String upper);
+
+    /** Whether two arguments have the same bytes. */
+    boolean same(int left, int right);
+
+    /** An argument with one character for each byte. */
+    String text(int index);
+
+    /** @throws SynapException NOT_INTEGER */
+    long integer(int index);
+
+    long integerOr(int index, long otherwise);
+
+    /** Whether the log has space for this size. If not, the handler must return, and is called again. */
+    boolean hasLogSpace(long bytes);
+
+    /** Counts steps of about a microsecond. If it returns true, the handler must return, and is called again. */
+    boolean isSliceOver(int steps);
+
+    /** Counts the command as a read of a key that does not exist. */
+    void missed();
+
+    /** Replies with the error if an operation was rejected, and returns whether it was. */
+    boolean rejected(Outcome outcome);
+
+    /** The error for a wrong number of arguments. */
+    SynapException arity();
+
+    /** Whether the command is a part of a transaction or script. Then it must not wait or continue later. */
+    boolean isAtomic();
+
+    /** Names the event of the next write, for notifications and the change feed. */
+    default void event(KeyEvent event) {
+        access().event(event);
+    }
+}
