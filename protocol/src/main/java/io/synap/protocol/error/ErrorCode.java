@@ -141,6 +141,11 @@ public enum ErrorCode {
     SHUTTING_DOWN(Kind.UNAVAILABLE, 503, "ERR", "the server is shutting down"),
     READ_ONLY(Kind.UNAVAILABLE, 503, "READONLY", "You can't write against a read only replica."),
     MOVED(Kind.UNAVAILABLE, 503, "MOVED", "another member of the cluster has the key"),
+    FEATURE_NOT_READY(
+            Kind.UNAVAILABLE,
+            503,
+            "TRYAGAIN",
+            "the command needs a feature level that not all members of the cluster have confirmed; upgrade them"),
     SHARD_MOVING(Kind.UNAVAILABLE, 503, "TRYAGAIN", "the shard moves to another group of the cluster; retry later"),
     NO_LEADER(Kind.UNAVAILABLE, 503, "CLUSTERDOWN", "the cluster has no leader; retry later"),
     TOO_MANY_SESSIONS(Kind.UNAVAILABLE, 503, "BUSY", "the maximum number of sessions is reached; retry later"),

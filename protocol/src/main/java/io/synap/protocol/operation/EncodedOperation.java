@@ -45,7 +45,7 @@ public final class EncodedOperation {
 
     /** The feature level that a reader of the operation must understand. */
     public static int level(long operation) {
-        return database(operation) != 0 || event(operation) != 0 ? 2 : OperationType.level(type(operation));
+        return database(operation) != 0 ? 2 : OperationType.level(type(operation));
     }
 
     public static int database(long operation) {

@@ -34,6 +34,11 @@ final class OtherMembers implements AutoCloseable {
     /** The interval while a member does not answer. */
     private static final long MISSING_SECONDS = 2;
 
+    /** Some commands are refused until the feature level is raised, so a leader tries that often. */
+    private static final long ROUND_MILLIS = 250;
+
+    private static final int ROUNDS_PER_COMPARISON = 40;
+
     private static final long STARTING_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
     private static final long AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -88,12 +93,14 @@ final class OtherMembers implements AutoCloseable {
 
     private void run() {
         try {
-            while (!closing.await(INTERVAL_SECONDS, TimeUnit.SECONDS)) {
+            for (int round = 1;
+                    !closing.await(ROUND_MILLIS, TimeUnit.MILLISECONDS);
+                    round = (round + 1) % ROUNDS_PER_COMPARISON) {
                 Leadership.Server leader = leadership.leader();
                 try {
                     if (leadership.isLeader(leadership.self())) {
                         raiseLevel();
-                    } else if (leader != null) {
+                    } else if (leader != null && round == 0) {
                         compare(ask(leader.name()).setup(), leader.name());
                     }
                 } catch (IOException | SynapException notNow) {

@@ -1,6 +1,7 @@
 package io.synap.server.feed;
 
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.ValueType;
 
 /**
  * A change of a key, queue, room, topic or group. Immutable.
@@ -14,6 +15,7 @@ import io.synap.protocol.operation.Bytes;
 public record Change(
         ChangeFamily family,
         String operation,
+        int database,
         Bytes name,
         int shard,
         long sequence,
@@ -33,6 +35,9 @@ public record Change(
 
         /** The value is too long to be part of the change. */
         record LongValue(long bytes, long deadlineMillis) implements Detail {}
+
+        /** The key is or was a collection, whose content is not part of the change. */
+        record Collection(ValueType type) implements Detail {}
 
         /** The key was changed again, so the value after this change is unknown. */
         record Superseded() implements Detail {}
@@ -58,6 +63,7 @@ public record Change(
         return new Change(
                 family,
                 renamed ? OperationNames.DELETED : operation,
+                database,
                 name,
                 shard,
                 sequence,
@@ -76,6 +82,7 @@ public record Change(
             case Detail.Value value -> value.bytes().length();
             case Detail.RenamedFrom renamed -> weight(renamed.value());
             case Detail.None ignored -> 0;
+            case Detail.Collection ignored -> 0;
             case Detail.LongValue ignored -> 0;
             case Detail.Superseded ignored -> 0;
             case Detail.RenamedTo ignored -> 0;

@@ -18,6 +18,7 @@ public final class ChangeFilter {
     private final EnumSet<ChangeFamily> families;
     private final List<Glob> patterns;
     private final Rights rights;
+    private final boolean allDatabases;
 
     /**
      * @param families empty for all
@@ -25,6 +26,16 @@ public final class ChangeFilter {
      * @param rights of the client
      */
     public ChangeFilter(Set<ChangeFamily> families, List<String> patterns, Rights rights) {
+        this(families, patterns, rights, true);
+    }
+
+    /** For a watch on keys, which sees database 0, as the commands that read them. */
+    public static ChangeFilter ofKeys(List<String> patterns, Rights rights) {
+        return new ChangeFilter(EnumSet.of(ChangeFamily.KV), patterns, rights, false);
+    }
+
+    private ChangeFilter(Set<ChangeFamily> families, List<String> patterns, Rights rights, boolean allDatabases) {
+        this.allDatabases = allDatabases;
         this.rights = rights;
         this.families = families.isEmpty() ? EnumSet.allOf(ChangeFamily.class) : EnumSet.copyOf(families);
         this.patterns = patterns.stream()
@@ -40,7 +51,7 @@ public final class ChangeFilter {
     }
 
     boolean matches(OperationChanges what) {
-        if (!families.contains(what.family())) {
+        if (!families.contains(what.family()) || (!allDatabases && what.database() != 0)) {
             return false;
         }
         if (!rights.isUnlimited() && !mayRead(what)) {

@@ -5,6 +5,7 @@ import io.synap.protocol.memory.Memory;
 import io.synap.protocol.operation.AppendedEvents;
 import io.synap.protocol.operation.BodyReader;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
@@ -13,6 +14,7 @@ import io.synap.replication.history.HistoryId;
 import io.synap.replication.log.LogFollower;
 import io.synap.server.feed.Change.Detail;
 import io.synap.server.node.Access;
+import io.synap.server.notify.KeyEvent;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,7 @@ final class OperationChanges {
     private boolean withCursors;
     private long operation;
     private byte type;
+    private @Nullable KeyEvent event;
     private boolean expiring;
     private boolean over;
 
@@ -58,6 +61,7 @@ final class OperationChanges {
         withCursors = cursors;
         operation = follower.operation();
         type = EncodedOperation.type(operation);
+        event = KeyEvent.of(operation);
         expiring = type == OperationType.ADVANCE && EncodedOperation.valueLength(operation) > 0;
         if (expiring) {
             body.of(operation);
@@ -67,7 +71,18 @@ final class OperationChanges {
                 || type == OperationType.REMEMBER
                 || OperationType.isOfMoves(type)
                 || OperationType.isOfRecords(type)
-                || (type == OperationType.FLUSH && follower.part() + 1 < follower.parts());
+                || event == KeyEvent.NONE
+                || (type == OperationType.FLUSH && isRepeatedNext());
+    }
+
+    /** Whether the next part of the record does the same in a later shard. */
+    private boolean isRepeatedNext() {
+        long next = at.part() + 1 < at.parts() ? at.operation(at.part() + 1) : 0;
+        return next != 0 && EncodedOperation.type(next) == type && EncodedOperation.database(next) == database();
+    }
+
+    int database() {
+        return EncodedOperation.database(operation);
     }
 
     /** Moves to the next change; false if there is none. */
@@ -115,6 +130,7 @@ final class OperationChanges {
             present = new Change(
                     family,
                     word(),
+                    database(),
                     Bytes.of(Memory.toArray(name, nameLength)),
                     at.shard(),
                     at.sequence(),
@@ -127,13 +143,16 @@ final class OperationChanges {
     }
 
     private String word() {
+        if (event != null && (type == OperationType.COLLECTION || type == OperationType.SET_RANGE)) {
+            return event.text();
+        }
         return switch (type) {
             case OperationType.ADVANCE -> expiring ? OperationNames.EXPIRED : OperationNames.of(type);
             case OperationType.DELETE -> {
                 if (EncodedOperation.has(operation, OperationFlags.EVICTED)) {
                     yield OperationNames.EVICTED;
                 }
-                yield isRename() ? OperationNames.RENAMED : OperationNames.of(type);
+                yield event == KeyEvent.RENAME_FROM ? OperationNames.RENAMED : OperationNames.of(type);
             }
             case OperationType.EXPIRE -> {
                 if (!EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)) {
@@ -152,22 +171,34 @@ final class OperationChanges {
                 && EncodedOperation.deadline(operation) <= at.time();
     }
 
-    /** Only a rename is logged as two parts: SET of the new key, DELETE of the old key. */
-    private boolean isRename() {
-        return at.parts() == 2
-                && EncodedOperation.type(at.operation(0)) == OperationType.SET
-                && EncodedOperation.type(at.operation(1)) == OperationType.DELETE;
-    }
-
-    /** The operation on the other key of a rename; 0 if this is no rename. */
+    /** The operation on the other key of a rename; 0 if this is no rename. The new key comes first, maybe in several operations. */
     long otherOfRename() {
-        return isRename() ? at.operation(type == OperationType.SET ? 1 : 0) : 0;
+        if (event != KeyEvent.RENAME_TO && event != KeyEvent.RENAME_FROM) {
+            return 0;
+        }
+        int step = event == KeyEvent.RENAME_TO ? 1 : -1;
+        for (int part = at.part() + step; part >= 0 && part < at.parts(); part += step) {
+            if (KeyEvent.of(at.operation(part)) == (step > 0 ? KeyEvent.RENAME_FROM : KeyEvent.RENAME_TO)) {
+                return at.operation(part);
+            }
+        }
+        return 0;
     }
 
     private Detail detail() {
+        long other = otherOfRename();
+        if (other == 0) {
+            return content();
+        }
+        return event == KeyEvent.RENAME_TO
+                ? new Detail.RenamedFrom(key(other), content())
+                : new Detail.RenamedTo(key(other));
+    }
+
+    private Detail content() {
         return switch (type) {
             case OperationType.SET -> ofSet();
-            case OperationType.DELETE -> isRename() ? new Detail.RenamedTo(key(at.operation(0))) : new Detail.None();
+            case OperationType.COLLECTION -> new Detail.Collection(CollectionWriter.type(operation));
             case OperationType.EXPIRE -> removesAtOnce() ? new Detail.None() : present();
             case OperationType.INCREMENT,
                     OperationType.INCREMENT_FLOAT,
@@ -195,16 +226,20 @@ final class OperationChanges {
                     ? new Detail.LongValue(length, deadline)
                     : new Detail.Value(Bytes.of(Memory.toArray(EncodedOperation.value(operation), length)), deadline);
         }
-        return isRename() ? new Detail.RenamedFrom(key(at.operation(1)), value) : value;
+        return value;
     }
 
     /** The present value of the key, if this operation made it. */
     private Detail present() {
+        access.select(database());
         // The shard can be in another group by now.
         long entry = access.openAt(at.shard()).peek(name, nameLength, access.now());
         try {
             if (entry == 0 || Entry.version(entry) != at.sequence()) {
                 return new Detail.Superseded();
+            }
+            if (!Entry.isString(entry)) {
+                return new Detail.Collection(Entry.type(entry));
             }
             int length = Entry.valueLength(entry);
             long deadline = access.toWall(Entry.deadline(entry));

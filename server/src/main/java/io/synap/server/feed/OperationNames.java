@@ -60,6 +60,7 @@ final class OperationNames {
         names[OperationType.APPEND] = "append";
         names[OperationType.SET_RANGE] = "setrange";
         names[OperationType.TAKE] = "take";
+        names[OperationType.COLLECTION] = "changed";
         names[OperationType.FLUSH] = "flushed";
         names[OperationType.ADVANCE] = "advanced";
         names[OperationType.SKIP] = "numbers_skipped";

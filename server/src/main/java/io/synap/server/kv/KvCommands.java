@@ -13,7 +13,7 @@ import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import io.synap.server.node.Access;
 import io.synap.server.node.OperationBatch;
-import io.synap.server.notify.BatchType;
+import io.synap.server.notify.KeyEvent;
 
 /**
  * The key-value commands for all transports. Confined to the thread of its access. Arguments must stay valid during the call;
@@ -207,10 +207,11 @@ public final class KvCommands {
                 return Move.TARGET_EXISTS;
             }
             batch.clear();
-            batch.type(remove ? BatchType.RENAME : BatchType.COPY);
             addCopyOf(entry, target, targetLength);
+            batch.event(remove ? KeyEvent.RENAME_TO : KeyEvent.COPY_TO);
             if (remove) {
                 batch.add(OperationType.DELETE, 0, source, sourceLength, 0, 0, 0, 0);
+                batch.event(KeyEvent.RENAME_FROM);
             }
             access.applyLocked(batch);
             return Move.DONE;

@@ -11,7 +11,6 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.server.limit.Limit;
-import io.synap.server.notify.BatchType;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -163,7 +162,6 @@ public final class Access extends ShardHolder {
             node.ensureServing();
             if (isInUnit()) {
                 unit.ensureRoom(1, EncodedOperation.length(operation));
-                notices.begin(BatchType.EACH);
                 applyInUnit(shard, operation, sink, false);
             } else {
                 notices.apply(shard, operation, now, outcome, sink);
@@ -290,7 +288,6 @@ public final class Access extends ShardHolder {
         ensureServed(batch.shards());
         hasChanged = true;
         unit.ensureRoom(batch.count(), batch.bytes());
-        notices.begin(batch.type());
         try {
             for (int i = 0; i < batch.count(); i++) {
                 long operation = batch.operation(i);
@@ -357,7 +354,7 @@ public final class Access extends ShardHolder {
 
     /** @param stays see {@link Unit#add} */
     private void applyInUnit(Shard shard, long operation, ValueSink sink, boolean stays) {
-        notices.applyNext(shard, operation, now, outcome, sink);
+        notices.apply(shard, operation, now, outcome, sink);
         if (outcome.applied()) {
             unit.add(shard, operation, stays || log == null);
         } else if (outcome.recalled()) {

@@ -1,7 +1,10 @@
 package io.synap.server.node;
 
 import io.synap.engine.record.RecordState;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EncodedOperation;
 import java.nio.charset.StandardCharsets;
 import java.util.function.IntConsumer;
 import org.slf4j.Logger;
@@ -16,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class FeatureLevel {
     /** The highest level that this version understands. Tests set the property, to have several versions. */
-    public static final int MAX = Integer.getInteger("synap.feature_level", 1);
+    public static final int MAX = Integer.getInteger("synap.feature_level", 2);
 
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
     private static final String RECORD = "feature-level";
@@ -31,6 +34,13 @@ public final class FeatureLevel {
     /** Whether the features of this level may be used. */
     public boolean allows(int wanted) {
         return wanted <= level;
+    }
+
+    /** @throws SynapException FEATURE_NOT_READY if a member of the cluster may not understand the operation */
+    void ensureAllows(long operation) {
+        if (!allows(EncodedOperation.level(operation))) {
+            throw new SynapException(ErrorCode.FEATURE_NOT_READY);
+        }
     }
 
     /** The present level. */

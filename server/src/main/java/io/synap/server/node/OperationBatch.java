@@ -5,7 +5,7 @@ import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.server.notify.BatchType;
+import io.synap.server.notify.KeyEvent;
 import java.util.Arrays;
 
 /** Several encoded operations that are executed as one. Confined to its owner, which clears and reuses it. */
@@ -15,12 +15,10 @@ public final class OperationBatch {
     private long[] offsets = new long[16];
     private int count;
     private long used;
-    private BatchType type = BatchType.EACH;
 
     public void clear() {
         count = 0;
         used = 0;
-        type = BatchType.EACH;
         buffer.shrinkTo(KEPT_BYTES_MAX);
     }
 
@@ -56,13 +54,9 @@ public final class OperationBatch {
         return target;
     }
 
-    /** Sets what the operations are reported as in notifications, until the batch is cleared. */
-    public void type(BatchType together) {
-        type = together;
-    }
-
-    BatchType type() {
-        return type;
+    /** Names the event of the operation that was added last. */
+    public void event(KeyEvent event) {
+        event.writeTo(operation(count - 1));
     }
 
     /** The shards of all operations; bit i is shard i. */

@@ -52,7 +52,6 @@ final class SessionWrites {
         }
         request.ensureParts(operations.count());
         batch.clear();
-        batch.type(operations.type());
         for (int i = 0; i < operations.count(); i++) {
             long operation = operations.operation(i);
             request.stamp(operation, batch.reserve(EncodedOperation.length(operation) + (long) SessionPrefix.BYTES));

@@ -88,6 +88,10 @@ public abstract sealed class ShardReader permits ShardHolder {
         if (database != 0 && OperationType.isOfDatabase(EncodedOperation.type(operation))) {
             EncodedOperation.setDatabase(operation, database);
         }
+        // A server without a cluster raises the level when it starts.
+        if (node.leadership() != null) {
+            node.featureLevel().ensureAllows(operation);
+        }
     }
 
     final void stamp(OperationBatch batch) {
@@ -388,7 +392,7 @@ public abstract sealed class ShardReader permits ShardHolder {
     public void missed(long key, int keyLength) {
         if (tellsMisses()) {
             int index = Slots.shardOf(key, keyLength);
-            notices.missed(node.shard(index), key, keyLength, now);
+            notices.missed(node.shard(index), database, key, keyLength, now);
             commitNotices(index);
         }
     }

@@ -1,6 +1,9 @@
 package io.synap.server.notify;
 
+import io.synap.protocol.operation.CollectionVerb;
+import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationType;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -91,16 +94,42 @@ public enum KeyEvent {
         this.text = streamEvent;
     }
 
-    /** The event that an operation names; null if it has the usual event of its type. */
-    public static @Nullable KeyEvent named(long operation) {
+    /** The event that an operation names, or the usual one of a change of a collection. Null for other operations. */
+    public static @Nullable KeyEvent of(long operation) {
         int code = EncodedOperation.event(operation);
-        return code == 0 ? null : ALL[code - 1];
+        if (code != 0) {
+            return ALL[code - 1];
+        }
+        return EncodedOperation.type(operation) == OperationType.COLLECTION ? ofCollection(operation) : null;
+    }
+
+    private static KeyEvent ofCollection(long operation) {
+        CollectionVerb verb = CollectionVerb.of(operation);
+        return switch (verb) {
+            case PUSH_FIRST -> LPUSH;
+            case INSERT -> LINSERT;
+            case SET -> LSET;
+            case EXPIRE -> HEXPIRE;
+            case COPY -> COPY_TO;
+            case PUT, REMOVE, REMOVE_RANGES ->
+                switch (CollectionWriter.type(operation)) {
+                    case HASH -> verb.removes() ? HDEL : HSET;
+                    case LIST -> verb.removes() ? LREM : RPUSH;
+                    case SET -> verb.removes() ? SREM : SADD;
+                    case SORTED_SET -> verb.removes() ? ZREM : ZADD;
+                    case STRING -> throw new IllegalStateException("a string is no collection");
+                };
+        };
     }
 
     /** Makes this the event of an operation. */
-    @SuppressWarnings("EnumOrdinal") // The order is fixed.
     public void writeTo(long operation) {
-        EncodedOperation.setEvent(operation, ordinal() + 1);
+        EncodedOperation.setEvent(operation, code() + 1);
+    }
+
+    @SuppressWarnings("EnumOrdinal") // The order is fixed.
+    int code() {
+        return ordinal();
     }
 
     /** Its class, as a bit of {@link EventClasses}. */

@@ -9,14 +9,16 @@ final class Notification {
 
     private final KeyEvent event;
     private final Domain domain;
+    private final int database;
     private final byte[] key;
     private final int classes;
     private long position;
 
     /** @param domain whether the key is that of a value or a room */
-    Notification(KeyEvent event, Domain domain, byte[] key, int classes) {
+    Notification(KeyEvent event, Domain domain, int database, byte[] key, int classes) {
         this.event = event;
         this.domain = domain;
+        this.database = database;
         this.key = key;
         this.classes = classes;
     }
@@ -27,6 +29,10 @@ final class Notification {
 
     Domain domain() {
         return domain;
+    }
+
+    int database() {
+        return database;
     }
 
     /** Callers do not change the array. */

@@ -1,16 +1,15 @@
 package io.synap.server.notify;
 
+import io.synap.protocol.operation.EncodedOperation;
 import io.synap.server.security.Domain;
 import io.synap.server.socket.TimeSlices;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.EnumMap;
-import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes events of keys in their order on one event loop. A single publisher keeps the order of changes that several
@@ -34,23 +33,19 @@ public final class NotificationPublisher {
     /** Maximum number of events in a turn of the event loop. */
     private static final int AT_ONCE = 256;
 
-    private static final byte[] KEYSPACE = ascii("__keyspace@0__:");
-    private static final Map<KeyEvent, Words> WORDS = new EnumMap<>(KeyEvent.class);
+    /** The bytes for each event in each database, from their first use on. */
+    private final @Nullable Words[][] known = new Words[EncodedOperation.DATABASES][KeyEvent.values().length];
 
-    static {
-        for (KeyEvent event : KeyEvent.values()) {
-            WORDS.put(event, new Words(event));
-        }
-    }
-
-    /** An event's name and channel as bytes. */
+    /** An event's name, its channel, and the start of the channels of keys. */
     private static final class Words {
         final byte[] text;
         final byte[] channel;
+        final byte[] keyspace;
 
-        Words(KeyEvent event) {
+        Words(KeyEvent event, int database) {
             text = ascii(event.text());
-            channel = ascii("__keyevent@0__:" + event.text());
+            channel = ascii("__keyevent@" + database + "__:" + event.text());
+            keyspace = ascii("__keyspace@" + database + "__:");
         }
     }
 
@@ -109,12 +104,21 @@ public final class NotificationPublisher {
         }
     }
 
+    private Words words(KeyEvent event, int database) {
+        Words words = known[database][event.code()];
+        if (words == null) {
+            words = new Words(event, database);
+            known[database][event.code()] = words;
+        }
+        return words;
+    }
+
     private void publish(Notification notice) {
         byte[] key = notice.key();
-        Words words = Objects.requireNonNull(WORDS.get(notice.event()));
+        Words words = words(notice.event(), notice.database());
         if (notice.isFor(EventClasses.KEYSPACE)) {
-            byte[] channel = Arrays.copyOf(KEYSPACE, KEYSPACE.length + key.length);
-            System.arraycopy(key, 0, channel, KEYSPACE.length, key.length);
+            byte[] channel = Arrays.copyOf(words.keyspace, words.keyspace.length + key.length);
+            System.arraycopy(key, 0, channel, words.keyspace.length, key.length);
             publisher.publish(channel, words.text, notice.domain(), key);
         }
         if (notice.isFor(EventClasses.KEYEVENT)) {

@@ -9,6 +9,7 @@ import io.synap.engine.stream.Room;
 import io.synap.engine.stream.RoomGroups;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.operation.BodyReader;
+import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
@@ -26,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Events, their names and their order are those of Redis 7.0. An operation on many events of a room is one event.
  */
 public final class NotificationRecorder {
-    private static final byte[] NO_KEY = {};
-
     private final NotificationQueue notices;
     private final List<Notification> gathered = new ArrayList<>();
     private final BodyReader body = new BodyReader();
@@ -37,8 +36,8 @@ public final class NotificationRecorder {
 
     // The current operation.
     private int wanted;
-    private BatchType meaning = BatchType.EACH;
     private Domain domain = Domain.KV;
+    private int database;
     private long key;
     private int keyLength;
     /** A copy of the key; null until it is needed. */
@@ -49,31 +48,15 @@ public final class NotificationRecorder {
     private boolean due;
     private int consumers;
     private boolean readsOld;
-    /** The new key of a RENAME. */
-    private byte[] target = NO_KEY;
+    /** The event of the new key of a RENAME or MOVE. It is published after that of the old key, whose operation comes later. */
+    private @Nullable Notification arrival;
 
     public NotificationRecorder(NotificationQueue notices) {
         this.notices = notices;
     }
 
-    /** Starts a batch; {@link #applyNext} follows for each operation, then {@link #commit}. */
-    public void begin(BatchType together) {
-        meaning = together;
-    }
-
     /** As {@link Shard#apply}; {@link #commit} follows. */
     public void apply(Shard shard, long operation, long now, Outcome outcome, ValueSink sink) {
-        wanted = notices.wanted();
-        if (wanted == 0) {
-            shard.apply(operation, now, outcome, sink);
-        } else {
-            begin(BatchType.EACH);
-            applyAndNote(shard, operation, now, outcome, sink);
-        }
-    }
-
-    /** As {@link Shard#apply}, for an operation of a batch. */
-    public void applyNext(Shard shard, long operation, long now, Outcome outcome, ValueSink sink) {
         wanted = notices.wanted();
         if (wanted == 0) {
             shard.apply(operation, now, outcome, sink);
@@ -85,7 +68,6 @@ public final class NotificationRecorder {
     /** Applies a record that the primary has logged, as {@link Shard#replay}; {@link #commit} follows. */
     public void replay(RecordBuilder record, IntFunction<Shard> shards) {
         wanted = notices.wanted();
-        begin(isRename(record) ? BatchType.RENAME : BatchType.EACH);
         for (int i = 0; i < record.count(); i++) {
             Shard shard = shards.apply(record.shard(i));
             long operation = record.operation(i);
@@ -98,13 +80,6 @@ public final class NotificationRecorder {
             shard.replay(record.sequence(i), record.time(), operation, replayed, sink);
             note(shard, operation, replayed);
         }
-    }
-
-    /** The log does not say which command a record belongs to, but no other one sets a key and deletes another. */
-    private static boolean isRename(RecordBuilder record) {
-        return record.count() == 2
-                && EncodedOperation.type(record.operation(0)) == OperationType.SET
-                && EncodedOperation.type(record.operation(1)) == OperationType.DELETE;
     }
 
     /**
@@ -135,8 +110,8 @@ public final class NotificationRecorder {
     }
 
     /** Records a miss, unless there is a room with this name; {@link #commit} follows. */
-    public void missed(Shard shard, long name, int length, long now) {
-        begin(BatchType.EACH);
+    public void missed(Shard shard, int inDatabase, long name, int length, long now) {
+        database = inDatabase;
         wanted = notices.wanted();
         domain = Domain.KV;
         at(name, length);
@@ -172,10 +147,13 @@ public final class NotificationRecorder {
 
     /** Remembers what the operation is going to change. */
     private void look(Shard shard, long operation, long now) {
-        shard.show(EncodedOperation.database(operation));
+        database = EncodedOperation.database(operation);
+        shard.show(database);
         at(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         byte type = EncodedOperation.type(operation);
         domain = OperationType.isOfStreams(type) ? Domain.STREAM : Domain.KV;
+        present = true;
+        due = false;
         switch (type) {
             case OperationType.SET,
                     OperationType.DELETE,
@@ -183,6 +161,7 @@ public final class NotificationRecorder {
                     OperationType.INCREMENT_FLOAT,
                     OperationType.APPEND,
                     OperationType.SET_RANGE,
+                    OperationType.COLLECTION,
                     OperationType.TAKE -> {
                 present = shard.peek(key, keyLength, now) != 0;
                 due = !present && shard.isDue(key, keyLength, now);
@@ -214,6 +193,13 @@ public final class NotificationRecorder {
 
     private void note(Shard shard, long operation, Outcome outcome) {
         byte type = EncodedOperation.type(operation);
+        KeyEvent named = KeyEvent.of(operation);
+        if (named != null) {
+            if (outcome.applied()) {
+                noteNamed(named, operation, outcome);
+            }
+            return;
+        }
         if (OperationType.isOfStreams(type)) {
             noteRoom(shard, type, operation, outcome);
             return;
@@ -229,7 +215,8 @@ public final class NotificationRecorder {
         }
         switch (type) {
             case OperationType.SET -> noteSet(operation);
-            case OperationType.DELETE -> noteDelete(operation);
+            case OperationType.DELETE ->
+                add(EncodedOperation.has(operation, OperationFlags.EVICTED) ? KeyEvent.EVICTED : KeyEvent.DEL);
             case OperationType.EXPIRE -> noteExpire(operation, outcome);
             case OperationType.INCREMENT -> noteChange(KeyEvent.INCRBY);
             case OperationType.INCREMENT_FLOAT -> noteChange(KeyEvent.INCRBYFLOAT);
@@ -261,29 +248,43 @@ public final class NotificationRecorder {
         }
     }
 
-    private void noteSet(long operation) {
-        // An overwritten target of a move counts as deleted.
-        present &= meaning == BatchType.EACH;
-        noteBirth();
-        switch (meaning) {
-            case EACH -> {
-                add(KeyEvent.SET);
-                if (EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)) {
-                    add(KeyEvent.EXPIRE);
+    private void noteNamed(KeyEvent event, long operation, Outcome outcome) {
+        byte type = EncodedOperation.type(operation);
+        boolean emptied = type == OperationType.COLLECTION && outcome.version() == 0;
+        switch (event) {
+            case RENAME_TO, MOVE_TO, COPY_TO, RESTORE -> {
+                // A key that is replaced counts as deleted.
+                present = false;
+                noteBirth();
+                if (event == KeyEvent.COPY_TO || event == KeyEvent.RESTORE) {
+                    add(event);
+                } else {
+                    arrival = notification(event);
                 }
             }
-            case RENAME -> target = keyCopy();
-            case COPY -> add(KeyEvent.COPY_TO);
+            case RENAME_FROM, MOVE_FROM -> {
+                add(event);
+                if (arrival != null) {
+                    gathered.add(arrival);
+                    arrival = null;
+                }
+            }
+            default -> {
+                // An empty result only deletes its destination.
+                if (!emptied || (CollectionWriter.options(operation) & CollectionWriter.REPLACE) == 0) {
+                    noteChange(event);
+                }
+                if (emptied) {
+                    add(KeyEvent.DEL);
+                }
+            }
         }
     }
 
-    private void noteDelete(long operation) {
-        if (meaning == BatchType.RENAME) {
-            add(KeyEvent.RENAME_FROM);
-            add(KeyEvent.RENAME_TO, target);
-        } else {
-            boolean evicted = EncodedOperation.has(operation, OperationFlags.EVICTED);
-            add(evicted ? KeyEvent.EVICTED : KeyEvent.DEL);
+    private void noteSet(long operation) {
+        noteChange(KeyEvent.SET);
+        if (EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)) {
+            add(KeyEvent.EXPIRE);
         }
     }
 
@@ -347,15 +348,15 @@ public final class NotificationRecorder {
     }
 
     private void add(KeyEvent event) {
-        if ((wanted & event.bit()) != 0) {
-            add(event, keyCopy());
+        Notification notice = notification(event);
+        if (notice != null) {
+            gathered.add(notice);
         }
     }
 
-    private void add(KeyEvent event, byte[] name) {
-        if ((wanted & event.bit()) != 0) {
-            gathered.add(new Notification(event, domain, name, wanted));
-        }
+    /** Null if the event's class is not enabled. */
+    private @Nullable Notification notification(KeyEvent event) {
+        return (wanted & event.bit()) == 0 ? null : new Notification(event, domain, database, keyCopy(), wanted);
     }
 
     private byte[] keyCopy() {

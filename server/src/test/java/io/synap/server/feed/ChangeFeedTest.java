@@ -101,6 +101,7 @@ final class ChangeFeedTest {
             case Change.Detail.None ignored -> "";
             case Change.Detail.Value value -> "=" + value.bytes();
             case Change.Detail.LongValue value -> "=" + value.bytes() + " bytes";
+            case Change.Detail.Collection of -> " " + of.type().text();
             case Change.Detail.Superseded ignored -> " superseded";
             case Change.Detail.RenamedTo renamed -> "->" + renamed.target();
             case Change.Detail.RenamedFrom renamed -> "<-" + renamed.source() + shown(renamed.value());

@@ -28,6 +28,9 @@ final class ChangeJson {
         if (change.name().length() > 0) {
             text(out, "name", change.name());
         }
+        if (change.database() != 0) {
+            out.name("database").number(change.database());
+        }
         out.name("shard").number(change.shard());
         out.name("sequence").number(change.sequence());
         out.name("timestamp").number(change.timeMillis());
@@ -73,6 +76,8 @@ final class ChangeJson {
                 out.name("truncated").flag(true).name("value_bytes").number(value.bytes());
                 deadline(out, value.deadlineMillis());
             }
+            case Detail.Collection of ->
+                out.name("value_type").text(of.type().text()).name("truncated").flag(true);
             case Detail.Superseded ignored -> out.name("superseded").flag(true);
             case Detail.RenamedTo renamed -> text(out, "to", renamed.target());
             case Detail.RenamedFrom renamed -> {

@@ -52,7 +52,7 @@ final class FeedArguments {
         AllowedNames allowed = call.allowed();
         NativeText name = new NativeText();
         keys.stream().filter(key -> !isPattern(key)).forEach(key -> allowed.require(name.set(key)));
-        return new ChangeFilter(EnumSet.of(ChangeFamily.KV), patterns(keys), allowed.rights());
+        return ChangeFilter.ofKeys(patterns(keys), allowed.rights());
     }
 
     private static ChangeFamily family(String name) {
