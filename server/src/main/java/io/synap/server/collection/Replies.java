@@ -26,6 +26,12 @@ public interface Replies {
     /** A number as a bulk string. */
     void decimal(long number);
 
+    /** A double; in RESP2 it is a bulk string. */
+    void real(double number);
+
+    /** As {@link #real(double)}, with these digits. */
+    void real(String digits);
+
     void array(int elements);
 
     /** Begins a map; in RESP2 it is an array of names and values. */

@@ -7,6 +7,7 @@ import io.synap.engine.memory.LargeValue;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
+import io.synap.protocol.resp.DoubleText;
 import io.synap.protocol.resp.RespText;
 import io.synap.server.collection.Replies;
 import java.nio.charset.StandardCharsets;
@@ -171,6 +172,32 @@ final class Reply extends ReplyBuffer implements Replies {
         header('$', RespText.length(number));
         long target = reserve(HEADER_BYTES_MAX);
         at = RespText.putCrLf(RespText.putLong(target, number));
+    }
+
+    @Override
+    public void real(double number) {
+        long target = reserve(DoubleText.BYTES_MAX + 8);
+        if (resp3) {
+            Memory.putByte(target, (byte) ',');
+            at = RespText.putCrLf(DoubleText.put(target + 1, number));
+            return;
+        }
+        // The header of most scores has four bytes; a longer one moves the text.
+        int length = (int) (DoubleText.put(target + 4, number) - target - 4);
+        if (length > 9) {
+            Memory.copy(target + 4, target + 5, length);
+        }
+        Memory.putByte(target, (byte) '$');
+        at = RespText.putCrLf(RespText.putCrLf(RespText.putLong(target + 1, length)) + length);
+    }
+
+    @Override
+    public void real(String digits) {
+        if (resp3) {
+            line(',', digits);
+        } else {
+            bulk(digits);
+        }
     }
 
     /** A receipt: {@code <message id>-<delivery number>}. */
