@@ -1,5 +1,6 @@
 package io.synap.engine;
 
+import io.synap.engine.family.Family;
 import io.synap.engine.kv.KeySpace;
 import io.synap.engine.kv.KeyWalk;
 import io.synap.engine.kv.KeyWriter;
@@ -10,9 +11,9 @@ final class Database {
     final KeyWriter writer;
     final KeyWalk walk;
 
-    Database(KeySpace keys) {
+    Database(KeySpace keys, Family.Readiness readiness) {
         this.keys = keys;
-        this.writer = new KeyWriter(keys);
+        this.writer = new KeyWriter(keys, readiness);
         this.walk = new KeyWalk(keys);
     }
 }

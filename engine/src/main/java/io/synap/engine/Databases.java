@@ -1,5 +1,6 @@
 package io.synap.engine;
 
+import io.synap.engine.family.Family;
 import io.synap.engine.kv.AccessClock;
 import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.EvictionPolicy;
@@ -20,10 +21,12 @@ public final class Databases {
     final AccessClock accessClock;
     private final PagePool pool;
     private final long hashSeed;
+    private final Family.Readiness readiness;
     /** By number, up to the highest one that is made. It is replaced as a whole. */
     private volatile @Nullable Database[] made = new Database[0];
 
-    Databases(PagePool pool, long hashSeed, AccessClock accessClock) {
+    Databases(PagePool pool, long hashSeed, AccessClock accessClock, Family.Readiness readiness) {
+        this.readiness = readiness;
         this.pool = pool;
         this.hashSeed = hashSeed;
         this.accessClock = accessClock;
@@ -32,7 +35,7 @@ public final class Databases {
     Database get(int number) {
         Database present = find(number);
         if (present == null) {
-            present = new Database(new KeySpace(pool, hashSeed, accessClock));
+            present = new Database(new KeySpace(pool, hashSeed, accessClock), readiness);
             @Nullable Database[] next = Arrays.copyOf(made, Math.max(made.length, number + 1));
             next[number] = present;
             made = next;
@@ -78,7 +81,7 @@ public final class Databases {
 
     long nextDeadline(int number) {
         Database database = find(number);
-        return database == null ? Long.MAX_VALUE : database.keys.deadlines.firstMajor();
+        return database == null ? Long.MAX_VALUE : database.keys.nextDeadline();
     }
 
     /** The database with the best candidate for eviction, see {@link Shard#evictionCandidate}. */

@@ -1,5 +1,6 @@
 package io.synap.engine;
 
+import io.synap.engine.collection.TreeImages;
 import io.synap.engine.image.ImageItems;
 import io.synap.engine.image.ImageUnit;
 import io.synap.engine.image.ImageUnits;
@@ -34,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  * items reach their limit, the image fails, never the writer. If everything is removed at once, it is not saved but set
  * aside, and the image reads it there; it counts as saved.
  *
+ * <p>Of a large collection only the roots are taken, read or saved. It is written in parts, without the lock.
+ *
  * <p>After the keys, the units of the other families are read in the same way.
  */
 final class Image implements ShardImage, ImageUnits.Reader {
@@ -56,7 +59,8 @@ final class Image implements ShardImage, ImageUnits.Reader {
     private static final int ITEM_BYTES_MAX = ImageItems.VERSION_BYTES
             + EncodedOperation.PREFIX_BYTES_MAX
             + EncodedOperation.KEY_BYTES_MAX
-            + Entry.INLINE_VALUE_BYTES_MAX;
+            + Entry.INLINE_VALUE_BYTES_MAX
+            + 1;
 
     private final Shard shard;
     private final Databases databases;
@@ -69,6 +73,7 @@ final class Image implements ShardImage, ImageUnits.Reader {
     private final long time;
     private final long replacements;
     private final ImageItems slice;
+    private final TreeImages trees = new TreeImages();
 
     /** The last one is being filled. */
     private final Deque<ImageItems> saved = new ArrayDeque<>();
@@ -120,6 +125,7 @@ final class Image implements ShardImage, ImageUnits.Reader {
     @Override
     public boolean next(Sink sink) throws IOException {
         @Nullable ImageItems earlier;
+        boolean ofTree;
         shard.lock();
         try {
             if (!overrun && (holdsTooMuch() || shard.replacements != replacements)) {
@@ -131,13 +137,17 @@ final class Image implements ShardImage, ImageUnits.Reader {
             }
             ImageItems first = saved.peek();
             boolean isAhead = first == null || (saved.size() == 1 && !isFull(first));
-            boolean read = isAhead && readSlice();
+            ofTree = isAhead && trees.hasMore();
+            boolean read = ofTree || (isAhead && readSlice());
             earlier = read ? null : saved.poll();
             if (!read && earlier == null) {
-                return false;
+                return trees.hasMore();
             }
         } finally {
             shard.unlock();
+        }
+        if (ofTree) {
+            trees.write(slice);
         }
         if (earlier == null) {
             slice.drain(sink);
@@ -163,6 +173,7 @@ final class Image implements ShardImage, ImageUnits.Reader {
         try {
             parts.forEach(Part::close);
             units.close(unitPlace);
+            trees.close();
             saved.forEach(ImageItems::close);
             saved.clear();
         } finally {
@@ -173,6 +184,7 @@ final class Image implements ShardImage, ImageUnits.Reader {
 
     private void overrun() {
         overrun = true;
+        trees.dropWaiting();
         saved.forEach(ImageItems::close);
         saved.clear();
     }
@@ -246,7 +258,9 @@ final class Image implements ShardImage, ImageUnits.Reader {
 
     private static long itemBytes(long entry) {
         return ImageItems.itemBytes(
-                flags(entry), Entry.keyLength(entry), Entry.isLarge(entry) ? 0 : Entry.valueLength(entry));
+                flags(entry),
+                Entry.keyLength(entry),
+                Entry.isLarge(entry) ? 0 : Entry.valueLength(entry) + (Entry.isString(entry) ? 0 : 1));
     }
 
     private static int flags(long entry) {
@@ -352,7 +366,12 @@ final class Image implements ShardImage, ImageUnits.Reader {
         }
 
         private void save(long entry) {
-            if (isPart(entry)) {
+            if (isPart(entry) && Entry.has(entry, Entry.TREES)) {
+                trees.add(keys.pages, entry, database);
+                if (savedBytes + trees.bytes() > savedBytesMax) {
+                    overrun();
+                }
+            } else if (isPart(entry)) {
                 ImageItems items = roomFor(itemBytes(entry));
                 if (items != null) {
                     add(items, entry);
@@ -361,15 +380,22 @@ final class Image implements ShardImage, ImageUnits.Reader {
         }
 
         private void add(ImageItems items, long entry) {
+            if (Entry.has(entry, Entry.TREES)) {
+                trees.add(keys.pages, entry, database);
+                return;
+            }
+            byte type = Entry.isString(entry) ? OperationType.SET : OperationType.PACKED_ITEM;
             int keyLength = Entry.keyLength(entry);
             boolean large = Entry.isLarge(entry);
             int bytes = keyLength + (large ? 0 : Entry.valueLength(entry));
-            long at = items.begin(
-                    Entry.version(entry), OperationType.SET, flags(entry), keyLength, 0, Entry.deadline(entry), 0);
+            long at = items.begin(Entry.version(entry), type, flags(entry), keyLength, 0, Entry.deadline(entry), 0);
             items.database(database);
             Memory.copy(Entry.key(entry), at, bytes);
             if (large) {
                 items.endWithLarge(at + bytes, keys.largeValues, Entry.pieces(entry));
+            } else if (type == OperationType.PACKED_ITEM) {
+                Memory.putByte(at + bytes, (byte) Entry.form(entry));
+                items.end(at + bytes + 1);
             } else {
                 items.end(at + bytes);
             }

@@ -1,5 +1,6 @@
 package io.synap.engine;
 
+import io.synap.engine.collection.Pages;
 import io.synap.engine.family.Family;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
@@ -80,7 +81,7 @@ public final class Shard {
         this.valueBytesMax = options.valueBytesMax();
         this.tracksAccess = options.accessTracking() != AccessTracking.NONE;
         AccessClock accessClock = new AccessClock(options.accessTracking(), index * 2L + 1);
-        this.databases = new Databases(pool, options.hashSeed(), accessClock);
+        this.databases = new Databases(pool, options.hashSeed(), accessClock, this::ready);
         this.keys = databases.get(0).keys;
         this.writer = databases.get(0).writer;
         Family.Parts parts = new Family.Parts(pool, options.hashSeed(), units, this::ready);
@@ -293,7 +294,7 @@ public final class Shard {
     }
 
     private void advance(long most, long now, Outcome outcome, ValueSink sink) {
-        long done = writer.advance(most, now, sink);
+        long done = writer.advance(most, sequence + 1, now, sink);
         // If the sink is full, keys may be left that are due. Nothing else may be removed before them.
         boolean complete = !sink.isFull();
         for (Family family : families) {
@@ -416,6 +417,11 @@ public final class Shard {
      */
     public long scan(long cursor, int countHint, long atTime, EntryVisitor visitor) {
         return databases.get(shown).walk.scan(cursor, countHint, atTime, visitor);
+    }
+
+    /** The memory of the large collections. */
+    public Pages pages() {
+        return keys.pages;
     }
 
     /** Keeps the value of a large entry readable after the lock is released. */

@@ -2,9 +2,11 @@ package io.synap.engine;
 
 import io.synap.engine.family.Family;
 import io.synap.engine.kv.Content;
+import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.KeySpace;
 import io.synap.protocol.Slots;
 import io.synap.protocol.memory.Memory;
+import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
@@ -50,7 +52,7 @@ final class ShardRestore {
             check(valueLength >= 0 && bytes <= end - operation, "an item is truncated");
             check(EncodedOperation.database(operation) < EncodedOperation.DATABASES, "a database is out of range");
             byte type = EncodedOperation.type(operation);
-            if (type == OperationType.SET) {
+            if (type == OperationType.SET || type == OperationType.PACKED_ITEM || type == OperationType.TREE_ITEM) {
                 check((flags & ~OperationFlags.HAS_DEADLINE) == 0, "an item is not a plain SET");
                 key(Memory.getLong(at), operation, time);
             } else if (OperationType.isOfMoves(type)) {
@@ -75,9 +77,22 @@ final class ShardRestore {
         check(!expires || deadline > 0, "a deadline is out of range");
         KeySpace keys = databases.get(EncodedOperation.database(operation)).keys;
         long hash = keys.table.hashOf(key, keyLength);
-        check(keys.table.slotOf(hash, key, keyLength) == 0, "a key occurs twice");
-        Content content =
-                restored.replacing(EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
+        long slot = keys.table.slotOf(hash, key, keyLength);
+        byte type = EncodedOperation.type(operation);
+        if (type == OperationType.TREE_ITEM) {
+            boolean first = (CollectionWriter.options(operation) & CollectionWriter.REPLACE) != 0;
+            check(
+                    first ? slot == 0 : slot != 0 && Entry.version(KeySpace.entryAt(slot)) == version,
+                    "the parts of a collection are not in order");
+            keys.collections().restorePart(operation, hash, slot, version, time);
+            return;
+        }
+        check(slot == 0, "a key occurs twice");
+        long value = EncodedOperation.value(operation);
+        int length = EncodedOperation.valueLength(operation);
+        Content content = type == OperationType.SET
+                ? restored.replacing(value, length)
+                : restored.collection(Memory.getUnsignedByte(value + length - 1), value, length - 1, false);
         var _ = keys.store(hash, 0, key, keyLength, version, deadline, content, time);
     }
 

@@ -2,6 +2,7 @@ package io.synap.engine;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.CollectionOperation;
 import io.synap.protocol.operation.GroupOperation;
 import io.synap.protocol.operation.InSession;
 import io.synap.protocol.operation.KvOperation;
@@ -67,6 +68,7 @@ final class ModelShard {
             case StreamOperation stream -> throw new IllegalArgumentException("keys only: " + stream);
             case InSession within -> throw new IllegalArgumentException("the model knows no sessions: " + within);
             case TopicOperation topic -> throw new IllegalArgumentException("keys only: " + topic);
+            case CollectionOperation change -> throw new IllegalArgumentException("strings only: " + change);
             case RecordOperation change -> throw new IllegalArgumentException("keys only: " + change);
             case SystemOperation.Remember _, SystemOperation.Place _, SystemOperation.Piece _, SystemOperation.Load _ ->
                 throw new IllegalArgumentException("no moves");

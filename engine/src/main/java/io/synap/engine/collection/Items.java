@@ -1,8 +1,12 @@
 package io.synap.engine.collection;
 
 import io.synap.engine.Shard;
+import io.synap.engine.kv.Entry;
 import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.state.Sample;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a hash, list, set or sorted set, with a cursor. Confined to its owner, which reuses it; reading allocates nothing. It is valid
@@ -15,75 +19,169 @@ import io.synap.protocol.operation.ValueType;
  * for (boolean more = items.seek(0); more; more = items.next()) { … items.member(), items.memberLength() … }
  * </pre>
  */
-@SuppressWarnings("DoNotCallSuggester") // Until the trees exist.
 public final class Items implements AutoCloseable {
+    private static final int PIECE_BYTES = 64 << 10;
+    // What Redis keeps in a listpack.
+    private static final int LISTPACK_TEXT_BYTES_MAX = 64;
+    private static final int LISTPACK_LIST_BYTES_MAX = 8 << 10;
+
+    private final Trees trees = new Trees(null);
+    private final Item wanted = new Item();
+    /** Where the references of a retained reader are given back. */
+    private final AtomicReference<@Nullable Pages> holder = new AtomicReference<>();
+
+    private @Nullable Packed packed;
+    private @Nullable Pages pages;
+    private Form form = trees;
+    private long time;
+    private long ranks;
+    private long size;
+    private long at;
+    private long pieces;
+
+    /** Adds the items of an entry with trees to a digest. */
+    public static long digest(long entry, long state, Sample sample) {
+        return new Trees(null).open(entry).digest(state, sample);
+    }
+
     /** The name of a collection's form that OBJECT ENCODING answers. */
     public static String encoding(long entry) {
-        throw new UnsupportedOperationException();
+        ValueType type = Entry.type(entry);
+        boolean compact = !Entry.has(entry, Entry.TREES);
+        if (type == ValueType.LIST) {
+            return compact && Entry.valueLength(entry) <= LISTPACK_LIST_BYTES_MAX ? "listpack" : "quicklist";
+        }
+        Packed small = compact ? new Packed().open(entry) : new Packed();
+        for (int rank = 0; rank < small.count(); rank++) {
+            small.seek(rank);
+            compact &= small.item.member.length() <= LISTPACK_TEXT_BYTES_MAX
+                    && (type != ValueType.HASH || small.item.value.length() <= LISTPACK_TEXT_BYTES_MAX);
+        }
+        if (compact) {
+            return Entry.has(entry, Entry.INTEGERS) ? "intset" : "listpack";
+        }
+        return type == ValueType.SORTED_SET ? "skiplist" : "hashtable";
     }
 
     /** Starts to read the entry of a collection in a locked shard. The entry 0 is an empty collection. */
     public Items open(Shard shard, long entry, long now) {
-        throw new UnsupportedOperationException();
+        return open(shard.pages(), entry, Math.max(now, shard.time()));
+    }
+
+    Items open(Pages owner, long entry, long now) {
+        form.item.member.shrink();
+        form.item.value.shrink();
+        if (entry == 0) {
+            form = packed().create(ValueType.SET);
+        } else {
+            form = Entry.has(entry, Entry.TREES) ? trees.open(entry) : packed().open(entry);
+        }
+        pages = owner;
+        time = now;
+        ranks = form.count();
+        boolean due = entry != 0 && Entry.has(entry, Entry.TIMED) && Entry.firstFieldDeadline(entry) <= now;
+        size = due ? ranks - form.countExpired(now) : ranks;
+        pieces = 0;
+        return this;
+    }
+
+    private Packed packed() {
+        if (packed == null) {
+            packed = new Packed();
+        }
+        return packed;
     }
 
     public ValueType type() {
-        throw new UnsupportedOperationException();
+        return form.type;
     }
 
     /** Whether it is packed: then it has at most 512 items and 16 KiB. */
     public boolean isSmall() {
-        throw new UnsupportedOperationException();
+        return form != trees;
     }
 
     /** The number of items. */
     public long size() {
-        throw new UnsupportedOperationException();
+        return size;
     }
 
     /** The number of ranks. It is the size, plus the fields of a hash that are expired but not removed yet. */
     public long ranks() {
-        throw new UnsupportedOperationException();
+        return ranks;
     }
 
     /** Moves to the item at a rank; if that is an expired field, to the next item. False if there is none. */
     public boolean seek(long rank) {
-        throw new UnsupportedOperationException();
+        if (rank < 0 || rank >= ranks) {
+            return false;
+        }
+        form.seek(rank);
+        at = rank;
+        return !form.item.isExpired(time) || next();
     }
 
     /** Moves to the next item, after {@link #seek} or {@link #rankOf}; false at the end. */
     public boolean next() {
-        throw new UnsupportedOperationException();
+        return step(1);
     }
 
     /** As {@link #next}, backwards. */
     public boolean previous() {
-        throw new UnsupportedOperationException();
+        return step(-1);
+    }
+
+    private boolean step(int direction) {
+        while (at + direction >= 0 && at + direction < ranks) {
+            form.step(direction);
+            at += direction;
+            if (!form.item.isExpired(time)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** The rank of the item, after {@link #seek} or {@link #rankOf}. */
     public long rank() {
-        throw new UnsupportedOperationException();
+        return at;
     }
 
     /** Moves to a field or member, only to read it; false if it is absent. Not for lists. */
     public boolean find(long member, int length) {
-        throw new UnsupportedOperationException();
+        wanted.member.ofText(member, length);
+        return form.find(wanted) && !form.item.isExpired(time);
     }
 
     /** Moves to a member of a sorted set and returns its rank; -1 if it is absent. */
     public long rankOf(long member, int length) {
-        throw new UnsupportedOperationException();
+        if (!find(member, length)) {
+            return -1;
+        }
+        at = form.rankOfFound();
+        return at;
     }
 
     /** How many members of a sorted set have a lower score, or also an equal one. The cursor is lost. */
     public long countBelow(double score, boolean orEqual) {
-        throw new UnsupportedOperationException();
+        wanted.value.ofScore(score);
+        return form.countBefore(wanted, orEqual ? 1 : -1);
     }
 
     /** How many members of a sorted set with equal scores are before these bytes, or also equal to them. The cursor is lost. */
     public long countBefore(long member, int length, boolean orEqual) {
-        throw new UnsupportedOperationException();
+        wanted.member.ofText(member, length);
+        long low = 0;
+        for (long high = ranks; low < high; ) {
+            long middle = (low + high) >>> 1;
+            form.seek(middle);
+            if (form.item.member.compareText(wanted.member) < (orEqual ? 1 : 0)) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
     }
 
     /**
@@ -92,40 +190,64 @@ public final class Items implements AutoCloseable {
      * least once. A small collection is visited in one call. Not for lists.
      */
     public long scan(long cursor, int countHint, Runnable visitor) {
-        throw new UnsupportedOperationException();
+        if (isSmall()) {
+            for (boolean more = seek(0); more; more = next()) {
+                visitor.run();
+            }
+            return 0;
+        }
+        Path members = trees.members;
+        long key = (cursor << (Page.OFFSET_BITS + 1)) >>> 1;
+        var _ = members.search(key, wanted, -1);
+        long first = members.rank();
+        members.seek(first);
+        for (long rank = first; rank < members.count(); rank++) {
+            if (rank > first) {
+                members.step(1);
+            }
+            if (rank - first >= Math.max(1, countHint) && members.key() != key) {
+                return members.key() >>> Page.OFFSET_BITS;
+            }
+            key = members.key();
+            members.read(trees.item);
+            if (!trees.item.isExpired(time) && !trees.isLeftover()) {
+                visitor.run();
+            }
+        }
+        return 0;
     }
 
     /** The address of the field, member or item of a list; valid until the cursor moves. */
     public long member() {
-        throw new UnsupportedOperationException();
+        return form.item.member.address();
     }
 
     public int memberLength() {
-        throw new UnsupportedOperationException();
+        return form.item.member.length();
     }
 
     /** Whether {@link #member} has these bytes. */
     public boolean isMember(long address, int length) {
-        throw new UnsupportedOperationException();
+        return form.item.member.hasSameText(wanted.member.ofText(address, length));
     }
 
     /** The address of the field's value; valid until the cursor moves. */
     public long value() {
-        throw new UnsupportedOperationException();
+        return form.item.value.address();
     }
 
     public int valueLength() {
-        throw new UnsupportedOperationException();
+        return form.item.value.length();
     }
 
     /** The score of a member of a sorted set. */
     public double score() {
-        throw new UnsupportedOperationException();
+        return form.item.value.score();
     }
 
     /** The deadline of the field; 0 if it has none. */
     public long deadline() {
-        throw new UnsupportedOperationException();
+        return form.item.deadline;
     }
 
     /**
@@ -133,7 +255,23 @@ public final class Items implements AutoCloseable {
      * whatever happens to the key, and one thread at a time may use it. It must be closed, before the engine.
      */
     public Items retain() {
-        throw new UnsupportedOperationException();
+        Items kept = new Items();
+        if (isSmall()) {
+            kept.form = kept.packed().copyOf(packed());
+        } else {
+            kept.trees.open(trees.type, trees.members.root, trees.order.root).retain();
+            kept.holder.set(pages);
+        }
+        kept.pages = pages;
+        kept.time = time;
+        kept.ranks = ranks;
+        kept.size = size;
+        return kept;
+    }
+
+    /** Takes over references to the roots that it reads, until {@link #close}. */
+    void adopt() {
+        holder.set(pages);
     }
 
     /**
@@ -143,10 +281,36 @@ public final class Items implements AutoCloseable {
      * @param deadline of the key; 0 for none
      */
     public long nextPiece(CollectionWriter out, long key, int keyLength, long deadline) {
-        throw new UnsupportedOperationException();
+        boolean first = pieces++ == 0;
+        boolean more = first ? seek(0) : next();
+        if (!more && !first) {
+            return 0;
+        }
+        ValueType type = type();
+        int options =
+                type == ValueType.HASH && (isSmall() || trees.order.root != 0) ? CollectionWriter.WITH_DEADLINES : 0;
+        var _ = first ? out.replace(type, key, keyLength, options, deadline) : out.put(type, key, keyLength, options);
+        for (; more; more = out.itemBytes() < PIECE_BYTES && next()) {
+            out.member(member(), memberLength());
+            if (type == ValueType.HASH) {
+                out.value(value(), valueLength());
+            } else if (type == ValueType.SORTED_SET) {
+                out.score(score());
+            }
+            if (options != 0) {
+                out.deadline(deadline());
+            }
+        }
+        return out.end();
     }
 
     /** Releases a retained collection; from any thread. Otherwise, and the second time, it has no effect. */
     @Override
-    public void close() {}
+    public void close() {
+        Pages owner = holder.getAndSet(null);
+        if (owner != null) {
+            owner.releaseLater(trees.members.root);
+            owner.releaseLater(trees.order.root);
+        }
+    }
 }

@@ -13,6 +13,17 @@ public interface ValueSink {
     /** Receives the entry, see {@link Entry}, or other object that the operation returns; valid during the call. */
     void value(long entry);
 
+    /**
+     * ADVANCE is about to remove expired fields of this hash.
+     *
+     * @param all whether the key goes with them
+     */
+    default void fieldsExpired(long entry, boolean all) {
+        if (all) {
+            value(entry);
+        }
+    }
+
     /** An event was acknowledged this many milliseconds after its last delivery. */
     default void processed(long millis) {}
 

@@ -15,6 +15,18 @@ public final class Content {
     long source;
 
     int length;
+    /** See {@link Entry#form(long)}. */
+    int form;
+    /** Whether it has the trees of the present entry, which were changed after {@link KeySpace#beforeTreesChange}. */
+    boolean changedInPlace;
+
+    /** A collection. Its trees, if it has any, pass to the entry. */
+    public Content collection(int newForm, long newSource, int newLength, boolean inPlace) {
+        replacing(newSource, newLength);
+        form = newForm;
+        changedInPlace = inPlace;
+        return this;
+    }
 
     public Content replacing(long newSource, int newLength) {
         return patching(0, 0, newSource, newLength);
@@ -29,6 +41,8 @@ public final class Content {
         at = newAt;
         source = newSource;
         length = newLength;
+        form = entry == 0 ? 0 : Entry.form(entry);
+        changedInPlace = false;
         return this;
     }
 

@@ -1,5 +1,6 @@
 package io.synap.engine.kv;
 
+import io.synap.engine.collection.Items;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValues;
 import io.synap.engine.memory.SizeClasses;
@@ -14,12 +15,12 @@ import io.synap.protocol.state.Sample;
  * <pre>
  *  0  u48  version: the shard's sequence when the key was last changed
  *  6  u16  key length
- *  8  u8   flags
+ *  8  u8   flags: 1 deadline, 2 large, bits 2-4 the type, and those of the form of a collection
  *  9  u24  access statistics, see {@link AccessClock}
  * 12  u32  value length
  * 16  i64  deadline, only with the flag
  *     key
- *     value, or the address of a large value's pieces (i64), see {@link LargeValues}
+ *     value, or the address of a large value's pieces (i64), see {@link LargeValues}; or a collection, see {@link Items}
  * </pre>
  */
 public final class Entry {
@@ -36,8 +37,20 @@ public final class Entry {
     /** The size of the header before the value, for an entry without key and deadline. */
     public static final int BARE_HEAD_BYTES = HEADER_BYTES;
 
+    /** The form of a collection: its value has the roots of trees, after the i64 of their logical bytes. */
+    public static final int TREES = 1 << 5;
+    /**
+     * The form of a hash in which fields have deadlines. Its value ends with two i64: the earliest deadline, and when no field is left,
+     * which may be Long.MAX_VALUE.
+     */
+    public static final int TIMED = 1 << 6;
+    /** The form of a small set that has only had integers. */
+    public static final int INTEGERS = 1 << 7;
+
+    public static final int TIMED_BYTES = 2 * Long.BYTES;
+
     private static final int HAS_DEADLINE = 1;
-    private static final int LARGE = 2;
+    static final int LARGE = 2;
     private static final int TYPE_SHIFT = 2;
     private static final int TYPE_MASK = 7 << TYPE_SHIFT;
     private static final long VERSION_MASK = 0xffff_ffff_ffffL;
@@ -60,6 +73,33 @@ public final class Entry {
     /** Whether it is no collection. The methods for values are for strings; {@code Items} reads a collection. */
     public static boolean isString(long entry) {
         return (flags(entry) & TYPE_MASK) == 0;
+    }
+
+    /** The bits of the type and of the form of a collection; 0 for a string. */
+    public static int form(long entry) {
+        return flags(entry) & ~(HAS_DEADLINE | LARGE);
+    }
+
+    /** The bits of a type. */
+    public static int form(ValueType type) {
+        return type.code() << TYPE_SHIFT;
+    }
+
+    /** Whether it has {@link #TREES}, {@link #TIMED} or {@link #INTEGERS}. */
+    public static boolean has(long entry, int form) {
+        return (flags(entry) & form) != 0;
+    }
+
+    /** Only with {@link #TIMED}. */
+    public static long firstFieldDeadline(long entry) {
+        return Memory.getLong(value(entry) + valueLength(entry) - TIMED_BYTES);
+    }
+
+    /** Writes the end of a value with {@link #TIMED}, and returns its length. */
+    public static int putTimed(long target, long first, long last) {
+        Memory.putLong(target, first);
+        Memory.putLong(target + Long.BYTES, last);
+        return TIMED_BYTES;
     }
 
     public static int valueLength(long entry) {
@@ -97,11 +137,16 @@ public final class Entry {
 
     /** The logical size: its blocks and a part of the indexes. */
     public static long bytes(long entry) {
-        return bytes(keyLength(entry), hasDeadline(entry), valueLength(entry));
+        long bytes = bytes(keyLength(entry), hasDeadline(entry), valueLength(entry));
+        return has(entry, TREES | TIMED) ? bytes + collectionBytes(entry) : bytes;
+    }
+
+    private static long collectionBytes(long entry) {
+        return (has(entry, TREES) ? Memory.getLong(value(entry)) : 0) + (has(entry, TIMED) ? DEADLINE_BYTES : 0);
     }
 
     /** The logical size of an entry with a key and a value of these lengths. */
-    static long bytes(int keyLength, boolean deadline, int valueLength) {
+    public static long bytes(int keyLength, boolean deadline, int valueLength) {
         boolean large = valueLength > INLINE_VALUE_BYTES_MAX;
         return SizeClasses.blockBytes(blockBytes(keyLength, deadline, large ? 8 : valueLength))
                 + INDEX_BYTES
@@ -123,8 +168,15 @@ public final class Entry {
         return (flags(entry) & HAS_DEADLINE) != 0;
     }
 
+    /** Whether its deadline has come, or that of all its fields. */
     public static boolean isExpired(long entry, long now) {
-        return hasDeadline(entry) && Memory.getLong(entry + HEADER_BYTES) <= now;
+        return has(entry, HAS_DEADLINE | TIMED)
+                && ((hasDeadline(entry) && Memory.getLong(entry + HEADER_BYTES) <= now)
+                        || (has(entry, TIMED) && lastFieldDeadline(entry) <= now));
+    }
+
+    private static long lastFieldDeadline(long entry) {
+        return Memory.getLong(value(entry) + valueLength(entry) - Long.BYTES);
     }
 
     static boolean hasKey(long entry, long key, int keyLength) {
@@ -158,14 +210,14 @@ public final class Entry {
      * {@link #BARE_HEAD_BYTES} after the start.
      */
     public static long putBare(long target, long version, int valueLength) {
-        putHeader(target, version, 0, 0, false, valueLength, 0);
+        putHeader(target, version, 0, 0, 0, valueLength, 0);
         return target + HEADER_BYTES;
     }
 
     /** Writes everything except key and value. */
     static void putHeader(
-            long entry, long version, int keyLength, long deadline, boolean large, int valueLength, int access) {
-        int flags = (deadline != 0 ? HAS_DEADLINE : 0) | (large ? LARGE : 0);
+            long entry, long version, int keyLength, long deadline, int form, int valueLength, int access) {
+        int flags = (deadline != 0 ? HAS_DEADLINE : 0) | form;
         Memory.putLong(entry, (version & VERSION_MASK) | (long) keyLength << 48);
         Memory.putInt(entry + 8, flags | access << 8);
         Memory.putInt(entry + 12, valueLength);
@@ -179,6 +231,10 @@ public final class Entry {
         long digest = KeyHash.hash(key(entry), keyLength(entry), 0);
         digest = KeyHash.mix(digest, version(entry));
         digest = KeyHash.mix(digest, deadline(entry));
+        digest = isString(entry) ? digest : KeyHash.mix(digest, form(entry));
+        if (has(entry, TREES)) {
+            return Items.digest(entry, digest, sample);
+        }
         return isLarge(entry)
                 ? LargeValues.digest(pieces(entry), digest, sample)
                 : KeyHash.mix(digest, KeyHash.hash(value(entry), valueLength(entry), 0));

@@ -1,5 +1,7 @@
 package io.synap.engine.kv;
 
+import io.synap.engine.collection.CollectionChanges;
+import io.synap.engine.collection.Pages;
 import io.synap.engine.family.Tally;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;
@@ -11,6 +13,7 @@ import io.synap.protocol.state.Sample;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys of a shard: entries, index, deadlines and counts, which are always consistent. Confined to its shard's lock,
@@ -31,6 +34,10 @@ public final class KeySpace {
 
     public final KeyTable table;
     public final OrderedIndex deadlines;
+    /** The hashes whose fields have deadlines, by the earliest one. */
+    public final OrderedIndex fieldDeadlines;
+
+    public final Pages pages;
     public final LargeValues largeValues;
     public final AccessClock accessClock;
     public final Images images = new Images();
@@ -41,6 +48,10 @@ public final class KeySpace {
     /** Content that was removed as a whole and is not freed yet. */
     private final Queue<Retired> retired = new ArrayDeque<>();
 
+    private @Nullable CollectionChanges collections;
+    /** The number of entries with trees. */
+    private long treeCount;
+
     public KeySpace(PagePool pool, long hashSeed, AccessClock accessClock) {
         this.entries = new Slab(pool);
         this.segments = new Slab(pool);
@@ -48,7 +59,26 @@ public final class KeySpace {
         this.largeValues = new LargeValues(pool);
         this.table = new KeyTable(segments, hashSeed);
         this.deadlines = new OrderedIndex(timers);
+        this.fieldDeadlines = new OrderedIndex(timers);
+        this.pages = new Pages(pool);
         this.accessClock = accessClock;
+    }
+
+    public CollectionChanges collections() {
+        if (collections == null) {
+            collections = new CollectionChanges(this);
+        }
+        return collections;
+    }
+
+    /** When a key or a field expires next; Long.MAX_VALUE if none does. */
+    public long nextDeadline() {
+        return Math.min(deadlines.firstMajor(), fieldDeadlines.firstMajor());
+    }
+
+    /** Lets the open images save the entry in a slot before its trees change. {@link #store} must follow. */
+    public void beforeTreesChange(long hash, long slot) {
+        images.beforeChange(table, hash, entryAt(slot));
     }
 
     public static long entryAt(long slot) {
@@ -57,7 +87,11 @@ public final class KeySpace {
 
     /** The physical bytes of blocks, without the pieces of large values. */
     public long slabBytes() {
-        long bytes = entries.pageBytes() + segments.pageBytes() + timers.pageBytes() + largeValues.slabBytes();
+        long bytes = entries.pageBytes()
+                + segments.pageBytes()
+                + timers.pageBytes()
+                + largeValues.slabBytes()
+                + pages.slabBytes();
         for (Retired old : retired) {
             bytes += old.slabBytes();
         }
@@ -70,7 +104,9 @@ public final class KeySpace {
      */
     public long store(
             long hash, long slot, long key, int keyLength, long version, long deadline, Content content, long now) {
-        images.beforeChange(table, hash, slot == 0 ? 0 : entryAt(slot));
+        if (!content.changedInPlace) {
+            images.beforeChange(table, hash, slot == 0 ? 0 : entryAt(slot));
+        }
         if (!retired.isEmpty()) {
             // So that repeated filling and flushing does not use more and more memory.
             var _ = freeRetired();
@@ -81,7 +117,7 @@ public final class KeySpace {
         } else {
             long old = entryAt(slot);
             access = accessClock.used(Entry.access(old), now);
-            forget(old);
+            forget(old, content.base != 0 || content.changedInPlace);
             if (storeInPlace(old, keyLength, version, deadline, content, access)) {
                 return remember(hash, old);
             }
@@ -102,10 +138,10 @@ public final class KeySpace {
     }
 
     /** Removes the entry in a slot. */
-    void remove(long hash, long slot) {
+    public void remove(long hash, long slot) {
         long entry = entryAt(slot);
         images.beforeChange(table, hash, entry);
-        forget(entry);
+        forget(entry, false);
         table.remove(hash, slot, images.isEmpty());
         free(entry);
     }
@@ -113,10 +149,12 @@ public final class KeySpace {
     /** Removes everything by setting it aside: open images continue to read it, then it is freed in small steps. */
     public void clear() {
         List<Slab> slabs = List.of(entries.takeAll(), segments.takeAll(), timers.takeAll());
-        Retired old = new Retired(table.asItIs(), largeValues, slabs);
+        Retired old = new Retired(table.asItIs(), largeValues, slabs, pages, treeCount);
         images.retire(old, usedBytes.get());
         retired.add(old);
         deadlines.forget();
+        fieldDeadlines.forget();
+        treeCount = 0;
         table.reset();
         keyCount.reset();
         expiringKeyCount.reset();
@@ -131,6 +169,8 @@ public final class KeySpace {
     public boolean tidy() {
         boolean more = freeRetired();
         more |= largeValues.bury(BURIALS_PER_TIDY);
+        more |= collections != null && collections.tidy();
+        more |= pages.tidy();
         more |= entries.empty(this::move);
         more |= images.isEmpty() && table.mergeSparse();
         more |= table.emptyPages();
@@ -199,7 +239,7 @@ public final class KeySpace {
             return false;
         }
         if (content.keepsLarge()) {
-            Entry.putHeader(entry, version, keyLength, deadline, true, total, access);
+            Entry.putHeader(entry, version, keyLength, deadline, Entry.LARGE, total, access);
             return true;
         }
         if (large) {
@@ -225,7 +265,7 @@ public final class KeySpace {
             }
             Memory.copy(content.source, value + content.at, content.length);
         }
-        Entry.putHeader(entry, version, keyLength, deadline, large, total, access);
+        Entry.putHeader(entry, version, keyLength, deadline, large ? Entry.LARGE : content.form, total, access);
         return true;
     }
 
@@ -233,7 +273,7 @@ public final class KeySpace {
         int total = content.total();
         boolean large = isLarge(total);
         long entry = entries.allocate(Entry.blockBytes(keyLength, deadline != 0, large ? 8 : total));
-        Entry.putHeader(entry, version, keyLength, deadline, large, total, access);
+        Entry.putHeader(entry, version, keyLength, deadline, large ? Entry.LARGE : content.form, total, access);
         Memory.copy(key, Entry.key(entry), keyLength);
         if (large) {
             boolean moved = content.keepsLarge();
@@ -286,10 +326,36 @@ public final class KeySpace {
             expiringBytes.add(Entry.bytes(entry));
             deadlines.insert(Entry.deadline(entry), Entry.version(entry), hash);
         }
+        if (Entry.has(entry, Entry.TREES | Entry.TIMED)) {
+            rememberCollection(hash, entry);
+        }
         return entry;
     }
 
-    private void forget(long entry) {
+    private void rememberCollection(long hash, long entry) {
+        treeCount += Entry.has(entry, Entry.TREES) ? 1 : 0;
+        if (Entry.has(entry, Entry.TIMED)) {
+            fieldDeadlines.insert(Entry.firstFieldDeadline(entry), Entry.version(entry), hash);
+        }
+    }
+
+    private void forgetCollection(long entry, boolean keepsTrees) {
+        if (Entry.has(entry, Entry.TREES)) {
+            treeCount--;
+            if (!keepsTrees) {
+                pages.releaseTrees(entry);
+            }
+        }
+        if (Entry.has(entry, Entry.TIMED)
+                && !fieldDeadlines.remove(Entry.firstFieldDeadline(entry), Entry.version(entry))) {
+            throw new IllegalStateException("a hash with deadlines is not among the deadlines");
+        }
+    }
+
+    private void forget(long entry, boolean keepsTrees) {
+        if (Entry.has(entry, Entry.TREES | Entry.TIMED)) {
+            forgetCollection(entry, keepsTrees);
+        }
         keyCount.add(-1);
         usedBytes.add(-Entry.bytes(entry));
         if (Entry.hasDeadline(entry)) {

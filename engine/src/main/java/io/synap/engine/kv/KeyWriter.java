@@ -9,6 +9,7 @@ import static io.synap.protocol.operation.OperationFlags.IF_VERSION;
 import static io.synap.protocol.operation.OperationFlags.KEEP_DEADLINE;
 import static io.synap.protocol.operation.OperationFlags.RETURN_OLD;
 
+import io.synap.engine.family.Family;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.protocol.error.ErrorCode;
@@ -31,6 +32,7 @@ public final class KeyWriter {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final KeySpace keys;
+    private final Family.Readiness readiness;
     private final Content content = new Content();
     /** The result of an operation whose growth is calculated without executing it. */
     private final Outcome planned = new Outcome();
@@ -51,7 +53,8 @@ public final class KeyWriter {
     private long version;
     private int valueBytesMax;
 
-    public KeyWriter(KeySpace keys) {
+    public KeyWriter(KeySpace keys, Family.Readiness readiness) {
+        this.readiness = readiness;
         this.keys = keys;
     }
 
@@ -62,6 +65,9 @@ public final class KeyWriter {
     public long growth(long op, long time, int limit) {
         begin(op, 0, time, limit);
         var _ = located(planned);
+        if (EncodedOperation.type(op) == OperationType.COLLECTION) {
+            return keys.collections().growth(op, present, now);
+        }
         int before = present == 0 ? 0 : Entry.valueLength(present);
         long length = EncodedOperation.valueLength(op);
         boolean deadline = presentDeadline() != 0;
@@ -107,16 +113,26 @@ public final class KeyWriter {
         begin(op, sequence, time, limit);
         outcome.clear();
         switch (EncodedOperation.type(op)) {
+            case OperationType.COLLECTION -> collection(located(outcome));
             case OperationType.SET -> set(located(outcome), sink);
             case OperationType.DELETE -> delete(located(outcome), sink);
             case OperationType.EXPIRE -> expire(located(outcome));
-            case OperationType.INCREMENT -> increment(located(outcome));
-            case OperationType.INCREMENT_FLOAT -> incrementFloat(located(outcome), sink);
-            case OperationType.APPEND -> append(located(outcome));
-            case OperationType.SET_RANGE -> setRange(located(outcome));
-            case OperationType.TAKE -> take(located(outcome));
             case OperationType.FLUSH -> flush(outcome);
-            default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(op));
+            default -> changeString(located(outcome), sink);
+        }
+    }
+
+    private void changeString(Outcome outcome, ValueSink sink) {
+        if (!isString(outcome)) {
+            return;
+        }
+        switch (EncodedOperation.type(operation)) {
+            case OperationType.INCREMENT -> increment(outcome);
+            case OperationType.INCREMENT_FLOAT -> incrementFloat(outcome, sink);
+            case OperationType.APPEND -> append(outcome);
+            case OperationType.SET_RANGE -> setRange(outcome);
+            case OperationType.TAKE -> take(outcome);
+            default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
         }
     }
 
@@ -131,9 +147,25 @@ public final class KeyWriter {
         return outcome;
     }
 
+    private void collection(Outcome outcome) {
+        if (keys.collections().exceeds(operation, valueBytesMax)) {
+            outcome.rejected(ErrorCode.VALUE_TOO_LARGE, presentVersion());
+        } else if (keys.collections().execute(operation, hash, slot, present, version, now, outcome)) {
+            readiness.ready(Family.Kind.KEY, Memory.toArray(key, keyLength));
+        }
+    }
+
+    /** Whether the key is absent or a string; otherwise the operation is rejected. */
+    private boolean isString(Outcome outcome) {
+        if (present == 0 || Entry.isString(present)) {
+            return true;
+        }
+        outcome.rejected(ErrorCode.WRONG_TYPE, presentVersion());
+        return false;
+    }
+
     private void set(Outcome outcome, ValueSink sink) {
-        reportOld(sink);
-        if (!conditionHolds(outcome)) {
+        if (!reportOld(outcome, sink) || !conditionHolds(outcome)) {
             return;
         }
         int length = EncodedOperation.valueLength(operation);
@@ -152,8 +184,7 @@ public final class KeyWriter {
     }
 
     private void delete(Outcome outcome, ValueSink sink) {
-        reportOld(sink);
-        if (conditionHolds(outcome) && present != 0) {
+        if (reportOld(outcome, sink) && conditionHolds(outcome) && present != 0) {
             remove(outcome);
         }
     }
@@ -310,8 +341,8 @@ public final class KeyWriter {
         }
     }
 
-    /** Removes at most this many expired keys, each after the sink has received it; returns how many. */
-    public long advance(long most, long time, ValueSink sink) {
+    /** Removes at most this many expired keys and fields, each after the sink has received it; returns how many. */
+    public long advance(long most, long sequence, long time, ValueSink sink) {
         long removed = 0;
         while (removed < most && !sink.isFull() && keys.deadlines.firstMajor() <= time) {
             long due = keys.deadlines.firstPayload();
@@ -320,13 +351,31 @@ public final class KeyWriter {
             keys.remove(due, dueSlot);
             removed++;
         }
+        while (removed < most && !sink.isFull() && keys.fieldDeadlines.firstMajor() <= time) {
+            long due = keys.fieldDeadlines.firstPayload();
+            long dueSlot = keys.table.slotOfVersion(due, keys.fieldDeadlines.firstMinor());
+            boolean all = Entry.isExpired(KeySpace.entryAt(dueSlot), time);
+            sink.fieldsExpired(KeySpace.entryAt(dueSlot), all);
+            if (!all) {
+                // Only one key may get the sequence as its version.
+                return removed + keys.collections().expireFields(due, dueSlot, most - removed, sequence, time);
+            }
+            keys.remove(due, dueSlot);
+            removed++;
+        }
         return removed;
     }
 
-    private void reportOld(ValueSink sink) {
-        if ((flags & RETURN_OLD) != 0 && present != 0) {
-            sink.value(present);
+    /** False if the operation is rejected. */
+    private boolean reportOld(Outcome outcome, ValueSink sink) {
+        if ((flags & RETURN_OLD) == 0 || present == 0) {
+            return true;
         }
+        if (!isString(outcome)) {
+            return false;
+        }
+        sink.value(present);
+        return true;
     }
 
     private boolean conditionHolds(Outcome outcome) {

@@ -1,5 +1,6 @@
 package io.synap.engine.kv;
 
+import io.synap.engine.collection.Pages;
 import io.synap.engine.memory.LargeValues;
 import io.synap.engine.memory.Slab;
 import java.util.List;
@@ -22,7 +23,15 @@ public final class Retired {
 
     private int readers;
 
-    Retired(KeyTable table, LargeValues largeValues, List<Slab> slabs) {
+    private final Pages trees;
+    /** The number of entries whose trees are not released yet, and the start of the segment where the search for them continues. */
+    private long treeCount;
+
+    private long position;
+
+    Retired(KeyTable table, LargeValues largeValues, List<Slab> slabs, Pages trees, long treeCount) {
+        this.trees = trees;
+        this.treeCount = treeCount;
         this.table = table;
         this.largeValues = largeValues;
         this.slabs = slabs;
@@ -44,6 +53,10 @@ public final class Retired {
 
     /** Frees a part unless an image reads it; false if nothing is left. */
     boolean freeSlice() {
+        if (treeCount > 0) {
+            releaseTrees(table.segment(position));
+            return true;
+        }
         for (int i = 0; i < VALUES_PER_SLICE && values != 0; i++) {
             values = largeValues.releaseFirst(values);
         }
@@ -52,6 +65,17 @@ public final class Retired {
             pages -= slab.freePages(pages);
         }
         return values != 0 || slabBytes() > 0;
+    }
+
+    private void releaseTrees(long segment) {
+        for (int at = 0; at < Segment.SLOTS; at++) {
+            long slot = Segment.slot(segment, at);
+            if (slot != 0 && Entry.has(Segment.entry(slot), Entry.TREES)) {
+                trees.releaseTrees(Segment.entry(slot));
+                treeCount--;
+            }
+        }
+        position = Segment.end(segment);
     }
 
     /** The physical bytes of blocks that are not freed yet. */

@@ -26,7 +26,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Every piece is a page. Only the last one may be a smaller block, of the size that is needed.
  */
 public final class LargeValues {
-    static final int PIECE_BYTES = PagePool.PAGE_BYTES;
+    public static final int PIECE_BYTES = PagePool.PAGE_BYTES;
 
     private static final int HEADER_BYTES = 48;
     private static final int TAIL_BLOCK_BYTES_MAX = PIECE_BYTES / 2 - 32;

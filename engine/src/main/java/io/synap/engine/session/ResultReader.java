@@ -2,6 +2,7 @@ package io.synap.engine.session;
 
 import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
+import io.synap.engine.memory.Varint;
 import io.synap.engine.stream.BareEvent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.Memory;

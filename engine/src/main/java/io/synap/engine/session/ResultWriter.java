@@ -1,6 +1,7 @@
 package io.synap.engine.session;
 
 import io.synap.engine.family.Outcome;
+import io.synap.engine.memory.Varint;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.memory.NativeBuffer;

@@ -2,6 +2,7 @@ package io.synap.engine.session;
 
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.Entry;
+import io.synap.engine.memory.Varint;
 import io.synap.engine.stream.Event;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.memory.NativeBuffer;

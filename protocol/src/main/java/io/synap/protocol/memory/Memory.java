@@ -138,6 +138,23 @@ public final class Memory {
         return true;
     }
 
+    /** Compares two ranges as unsigned bytes: negative if the left one is first. */
+    public static int compare(long left, long right, int length) {
+        int i = 0;
+        for (; i + 8 <= length; i += 8) {
+            if (getLong(left + i) != getLong(right + i)) {
+                return Long.compareUnsigned(
+                        Long.reverseBytes(getLong(left + i)), Long.reverseBytes(getLong(right + i)));
+            }
+        }
+        for (; i < length; i++) {
+            if (getByte(left + i) != getByte(right + i)) {
+                return getUnsignedByte(left + i) - getUnsignedByte(right + i);
+            }
+        }
+        return 0;
+    }
+
     /** A segment over a range, for channels and checksums. It must not be used after the memory is freed. */
     public static MemorySegment segment(long address, long length) {
         return ALL.asSlice(address, length);

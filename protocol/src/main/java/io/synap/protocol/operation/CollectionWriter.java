@@ -119,14 +119,17 @@ public final class CollectionWriter {
                 .end();
     }
 
-    CollectionWriter begin(
+    private CollectionWriter begin(
             CollectionVerb verb, ValueType type, long key, int keyLength, int options, long deadline, long rank) {
-        int flags = (deadline == 0 ? 0 : OperationFlags.HAS_DEADLINE) | (rank == 0 ? 0 : OperationFlags.HAS_ARGUMENT);
-        out.begin(OperationType.COLLECTION, flags, key, keyLength, deadline, rank)
+        out.begin(OperationType.COLLECTION, flags(deadline, rank), key, keyLength, deadline, rank)
                 .putByte(verb.code())
                 .putByte(type.code())
                 .putByte(options);
         return this;
+    }
+
+    static int flags(long deadline, long rank) {
+        return (deadline == 0 ? 0 : OperationFlags.HAS_DEADLINE) | (rank == 0 ? 0 : OperationFlags.HAS_ARGUMENT);
     }
 
     /** A field of a hash, a member of a set or sorted set, or an item of a list. */

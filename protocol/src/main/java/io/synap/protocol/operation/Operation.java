@@ -6,6 +6,7 @@ package io.synap.protocol.operation;
  */
 public sealed interface Operation
         permits KvOperation,
+                CollectionOperation,
                 QueueOperation,
                 StreamOperation,
                 GroupOperation,

@@ -42,6 +42,7 @@ public final class OperationCodec {
                 range.key().length() + range.value().length();
             case KvOperation.Take take -> take.key().length() + Long.BYTES;
             case KvOperation.Flush ignored -> 0;
+            case CollectionOperation change -> change.encoded().length();
             case QueueOperation queue -> QueueCodec.lengthMax(queue);
             case TopicOperation topic -> encoded(topic).length();
             case RecordOperation.Put put -> put.name().length() + put.value().length();
@@ -84,6 +85,7 @@ public final class OperationCodec {
                 put(target, OperationType.SET_RANGE, HAS_ARGUMENT, range.key(), range.value(), 0, range.offset());
             case KvOperation.Take take -> encodeTake(take, target);
             case KvOperation.Flush ignored -> put(target, OperationType.FLUSH, 0, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
+            case CollectionOperation change -> change.encoded().copyTo(target);
             case QueueOperation queue -> QueueCodec.encode(queue, target);
             case TopicOperation topic -> encoded(topic).copyTo(target);
             case RecordOperation.Put put ->
@@ -121,6 +123,9 @@ public final class OperationCodec {
         byte type = EncodedOperation.type(operation);
         if (OperationType.isOfQueues(type)) {
             return QueueCodec.decode(operation);
+        }
+        if (type == OperationType.COLLECTION) {
+            return CollectionOperation.decode(operation);
         }
         if (GroupCodec.isGroup(type)) {
             return GroupCodec.decode(operation);

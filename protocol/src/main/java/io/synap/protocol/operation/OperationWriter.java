@@ -37,10 +37,14 @@ public final class OperationWriter {
 
     /** Starts an operation without flags. */
     public OperationWriter begin(byte type, Bytes name) {
-        begin(type, 0, 0, 0, 0, 0);
+        return begin(type, 0, name, 0, 0);
+    }
+
+    OperationWriter begin(byte type, int flags, Bytes name, long deadline, long argument) {
+        begin(type, flags, 0, 0, deadline, argument);
         // The prefix was written without the name's length, so the length is set here.
         long target = reserve((long) name.length());
-        EncodedOperation.putPrefix(base, type, 0, name.length(), 0, 0, 0);
+        EncodedOperation.putPrefix(base, type, flags, name.length(), 0, deadline, argument);
         name.copyTo(target);
         used += name.length();
         body = used;

@@ -3,6 +3,7 @@ package io.synap.server.node;
 import io.synap.engine.Shard;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.CollectionVerb;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.QueueCodec;
@@ -311,6 +312,8 @@ final class Admission {
                     OperationType.RECORD_REMOVE -> 0;
             case OperationType.ROOM_CONFIGURE, OperationType.ROOM_APPEND, OperationType.SHARED_CREATE ->
                 base(operation) + ROOM_OVERHEAD_BYTES;
+            // Two trees, whose pages are not full, have a slot for each item.
+            case OperationType.COLLECTION -> CollectionVerb.of(operation).removes() ? 0 : 4 * base(operation);
             case OperationType.SET_RANGE ->
                 base(operation) + Math.clamp(EncodedOperation.argument(operation), 0, Integer.MAX_VALUE);
             case OperationType.QUEUE_PUBLISH ->

@@ -19,6 +19,9 @@ public final class Expiry implements AutoCloseable {
     private static final int STEPS_PER_ROUND = 16;
 
     private static final long TIDY_INTERVAL_MILLIS = 1000;
+    /** While work is left, such as the pages of a large collection. */
+    private static final long BUSY_TIDY_INTERVAL_MILLIS = 50;
+
     private static final int TIDY_STEPS_MAX = 256;
 
     private final Node node;
@@ -49,8 +52,8 @@ public final class Expiry implements AutoCloseable {
             node.time().watch();
             access.tick();
             if (node.time().steadyMillis() - tidiedMillis >= TIDY_INTERVAL_MILLIS) {
-                tidiedMillis = node.time().steadyMillis();
-                tidy();
+                long head = tidy() ? TIDY_INTERVAL_MILLIS - BUSY_TIDY_INTERVAL_MILLIS : 0;
+                tidiedMillis = node.time().steadyMillis() - head;
             }
             nextDeadline = Long.MAX_VALUE;
             boolean more = false;
@@ -67,12 +70,13 @@ public final class Expiry implements AutoCloseable {
         }
     }
 
-    /** Releases free memory in short steps. */
-    private void tidy() {
+    /** Releases free memory in short steps; returns whether more is left. */
+    private boolean tidy() {
         int steps = 0;
         while (node.engine().tidy() && steps < TIDY_STEPS_MAX) {
             steps++;
         }
+        return steps == TIDY_STEPS_MAX;
     }
 
     /** Returns whether the shard may have more due items. */

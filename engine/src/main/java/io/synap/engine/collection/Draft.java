@@ -1,0 +1,143 @@
+package io.synap.engine.collection;
+
+import io.synap.engine.kv.Content;
+import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.KeySpace;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.operation.ValueType;
+
+/**
+ * A collection while an operation changes it, until it is stored in its entry again. Confined to its shard's lock. The changes are those
+ * of {@link Form}. A small collection that outgrows its limits becomes a large one, and stays so.
+ */
+final class Draft {
+    final Leftovers leftovers;
+
+    private final KeySpace keys;
+    private final Packed packed = new Packed();
+    private final Trees trees;
+    private final Content content = new Content();
+    private final NativeBuffer roots = new NativeBuffer(Trees.VALUE_BYTES_MAX);
+
+    private Form form = packed;
+    private long key;
+    private int keyLength;
+    private long hash;
+    private long slot;
+    /** Whether the trees are those of the entry. */
+    private boolean inPlace;
+
+    private boolean changed;
+
+    Draft(KeySpace keys) {
+        TreeEditor editor = new TreeEditor(keys.pages);
+        this.keys = keys;
+        this.trees = new Trees(editor);
+        this.leftovers = new Leftovers(keys, editor);
+    }
+
+    /** @param entry what it starts with: the entry in the slot, or 0 for nothing */
+    void open(long name, int nameLength, long nameHash, long nameSlot, long entry, ValueType type) {
+        key = name;
+        keyLength = nameLength;
+        hash = nameHash;
+        slot = nameSlot;
+        changed = false;
+        inPlace = entry != 0 && Entry.has(entry, Entry.TREES);
+        form = entry == 0 ? packed.create(type) : inPlace ? trees.open(entry) : packed.open(entry);
+    }
+
+    /** To read it. */
+    Form form() {
+        return form;
+    }
+
+    boolean isChanged() {
+        return changed;
+    }
+
+    long size(long now) {
+        return form.count() - form.countExpired(now);
+    }
+
+    private Form changing() {
+        if (!changed && inPlace) {
+            keys.pages.releaseClosed();
+            keys.beforeTreesChange(hash, slot);
+        }
+        changed = true;
+        return form;
+    }
+
+    /** Takes the content of another entry, while it is empty. */
+    void copy(long source) {
+        changed = true;
+        form = Entry.has(source, Entry.TREES)
+                ? trees.open(source).retain()
+                : packed.open(source).changeable();
+        if (form == trees && trees.hasLeftovers()) {
+            leftovers.add(key, keyLength, trees.members.root, 0, trees.members.count());
+        }
+    }
+
+    void put(Item given, boolean found) {
+        if (form == packed && !packed.takes(given, found)) {
+            enlarge();
+            var _ = trees.find(given);
+        }
+        changing().put(given, found);
+    }
+
+    void putAt(long rank, Item given, boolean replaces) {
+        if (form == packed && !packed.takes(given, replaces)) {
+            enlarge();
+        }
+        changing().putAt(rank, given, replaces);
+    }
+
+    void removeFound() {
+        changing().removeFound();
+    }
+
+    long removeExpired(long now, long most) {
+        return changing().removeExpired(now, most);
+    }
+
+    void removeRange(long from, long count) {
+        if (changing() == trees && trees.type == ValueType.SORTED_SET && count >= Leftovers.RANGE_MIN) {
+            leftovers.add(key, keyLength, trees.order.root, from, count);
+            trees.cutRange(from, count);
+        } else {
+            form.removeRange(from, count);
+        }
+    }
+
+    /** Makes it a large one. */
+    void enlarge() {
+        if (form == trees) {
+            return;
+        }
+        form = trees.open(packed.type, 0, 0);
+        for (int rank = 0; rank < packed.count(); rank++) {
+            packed.seek(rank);
+            if (packed.type == ValueType.LIST) {
+                trees.putAt(rank, packed.item, false);
+            } else {
+                trees.put(packed.item, trees.find(packed.item));
+            }
+        }
+    }
+
+    /** Ends the change. With the size 0, the key is removed. */
+    void store(long size, long version, long deadline, long now) {
+        if (size > 0 || form == trees) {
+            // Also before a removal, so that the entry has the roots to release.
+            Content value = form == trees ? trees.into(content, roots.address(), inPlace) : packed.into(content);
+            var _ = keys.store(hash, slot, key, keyLength, version, deadline, value, now);
+        }
+        long left = size > 0 ? 0 : keys.table.slotOf(hash, key, keyLength);
+        if (left != 0) {
+            keys.remove(hash, left);
+        }
+    }
+}

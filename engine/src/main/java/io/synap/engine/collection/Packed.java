@@ -1,0 +1,245 @@
+package io.synap.engine.collection;
+
+import io.synap.engine.kv.Content;
+import io.synap.engine.kv.Entry;
+import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.operation.ValueType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A small collection: the value of its entry is a u16 count and the {@link Item}s in their order. A hash with deadlines ends as {@link
+ * Entry#TIMED} describes. Changes are made in a copy.
+ */
+final class Packed extends Form {
+    /** As in Redis: for hashes, lists and sets of integers, and for other sets and sorted sets. */
+    private static final int ITEMS_MAX = 512;
+
+    private static final int MEMBERS_MAX = 128;
+    private static final int COUNT_BYTES = 2;
+    private static final int BYTES_MAX = Entry.INLINE_VALUE_BYTES_MAX - Entry.TIMED_BYTES;
+
+    private long address;
+    /** With the count, and without the end of a hash with deadlines. */
+    private int length;
+
+    private int count;
+    /** Whether it is a set that has only had integers. */
+    private boolean integers;
+    /** Whether a field may have a deadline. */
+    private boolean timed;
+
+    private int rank;
+    /** Where the items start, up to the rank {@link #known}. */
+    private final char[] offsets = new char[ITEMS_MAX + 1];
+
+    private int known;
+    private @Nullable NativeBuffer copy;
+
+    Packed open(long entry) {
+        create(Entry.type(entry));
+        integers = Entry.has(entry, Entry.INTEGERS);
+        timed = Entry.has(entry, Entry.TIMED);
+        address = Entry.value(entry);
+        length = Entry.valueLength(entry) - (timed ? Entry.TIMED_BYTES : 0);
+        count = Memory.getUnsignedShort(address);
+        return this;
+    }
+
+    Packed create(ValueType newType) {
+        type = newType;
+        integers = newType == ValueType.SET;
+        timed = false;
+        length = COUNT_BYTES;
+        count = 0;
+        offsets[0] = COUNT_BYTES;
+        known = 0;
+        return this;
+    }
+
+    /** Reads a copy of another one. */
+    Packed copyOf(Packed other) {
+        create(other.type);
+        timed = other.timed;
+        address = other.address;
+        length = other.length;
+        count = other.count;
+        makeCopy(length);
+        return this;
+    }
+
+    /** Continues in a copy with room for any change. */
+    Packed changeable() {
+        makeCopy(2 * Entry.INLINE_VALUE_BYTES_MAX);
+        return this;
+    }
+
+    private void makeCopy(int capacity) {
+        if (copy == null) {
+            copy = new NativeBuffer(capacity);
+        }
+        if (address != copy.address() && count > 0) {
+            Memory.copy(address, copy.address(), length);
+        }
+        address = copy.address();
+    }
+
+    /** Describes it as the content of its entry, after a change. */
+    Content into(Content content) {
+        Memory.putShort(address, (short) count);
+        long first = Long.MAX_VALUE;
+        long last = 0;
+        boolean any = false;
+        for (int at = 0; timed && at < count; at++) {
+            seek(at);
+            long deadline = item.deadline == 0 ? Long.MAX_VALUE : item.deadline;
+            any |= item.deadline != 0;
+            first = Math.min(first, deadline);
+            last = Math.max(last, deadline);
+        }
+        int form = Entry.form(type) | (integers ? Entry.INTEGERS : 0) | (any ? Entry.TIMED : 0);
+        return content.collection(
+                form, address, length + (any ? Entry.putTimed(address + length, first, last) : 0), false);
+    }
+
+    /** Whether it stays small with this item. */
+    boolean takes(Item given, boolean replaces) {
+        boolean few =
+                type == ValueType.SORTED_SET || (type == ValueType.SET && !(integers && given.member.isInteger()));
+        return (replaces || count < (few ? MEMBERS_MAX : ITEMS_MAX))
+                && length + given.bytesMax(hasPairs()) <= BYTES_MAX;
+    }
+
+    @Override
+    long count() {
+        return count;
+    }
+
+    @Override
+    void seek(long wanted) {
+        rank = (int) wanted;
+        readAt(offset(rank));
+    }
+
+    private void readAt(int offset) {
+        offsets[rank + 1] = (char) (item.read(address + offset, hasPairs()) - address);
+        known = Math.max(known, rank + 1);
+    }
+
+    /** It may change the item at the cursor. */
+    private int offset(int wanted) {
+        if (wanted == count) {
+            return length;
+        }
+        for (boolean pairs = hasPairs(); known < wanted; known++) {
+            offsets[known + 1] = (char) (item.read(address + offsets[known], pairs) - address);
+        }
+        return offsets[wanted];
+    }
+
+    @Override
+    void step(int direction) {
+        seek(rank + (long) direction);
+    }
+
+    @Override
+    boolean find(Item wanted) {
+        for (rank = 0; rank < count; rank++) {
+            readAt(offsets[rank]);
+            if (item.member.hasSameText(wanted.member)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    long rankOfFound() {
+        return rank;
+    }
+
+    @Override
+    long countBefore(Item wanted, int tie) {
+        int low = 0;
+        for (int high = count; low < high; ) {
+            seek((low + high) >>> 1);
+            if (integers ? wanted.member.integer() > item.member.integer() : wanted.compareByScore(item, tie) > 0) {
+                low = rank + 1;
+            } else {
+                high = rank;
+            }
+        }
+        return low;
+    }
+
+    @Override
+    long countExpired(long now) {
+        int expired = 0;
+        for (int at = 0; timed && at < count; at++) {
+            seek(at);
+            expired += item.isExpired(now) ? 1 : 0;
+        }
+        return expired;
+    }
+
+    @Override
+    void put(Item given, boolean found) {
+        integers &= given.member.isInteger();
+        timed |= given.deadline != 0;
+        if (type != ValueType.SORTED_SET && !integers) {
+            putAt(found ? rank : count, given, found);
+            return;
+        }
+        if (found) {
+            removeFound();
+        }
+        putAt(countBefore(given, 0), given, false);
+    }
+
+    @Override
+    void removeFound() {
+        removeRange(rank, 1);
+    }
+
+    @Override
+    long removeExpired(long now, long most) {
+        int removed = 0;
+        for (int at = 0; at < count && removed < most; ) {
+            seek(at);
+            if (item.isExpired(now)) {
+                removeFound();
+                removed++;
+            } else {
+                at++;
+            }
+        }
+        return removed;
+    }
+
+    @Override
+    void putAt(long at, Item given, boolean replaces) {
+        changeable();
+        // The item may refer to the present bytes, so it is written behind the longest result first.
+        long stored = address + Entry.INLINE_VALUE_BYTES_MAX;
+        int bytes = (int) (given.put(stored, hasPairs(), null) - stored);
+        Memory.copy(stored, splice((int) at, replaces ? 1 : 0, bytes), bytes);
+        count++;
+    }
+
+    @Override
+    void removeRange(long from, long items) {
+        changeable();
+        var _ = splice((int) from, (int) items, 0);
+    }
+
+    /** Replaces items with a gap of this length, and returns its address. */
+    private long splice(int from, int items, int bytes) {
+        int start = offset(from);
+        int end = offset(from + items);
+        Memory.copy(address + end, address + start + bytes, (long) length - end);
+        length += bytes - (end - start);
+        count -= items;
+        known = Math.min(known, from);
+        return address + start;
+    }
+}

@@ -1,0 +1,299 @@
+package io.synap.engine;
+
+import static io.synap.engine.ModelCollection.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.engine.ModelCollection.Row;
+import io.synap.engine.collection.Items;
+import io.synap.engine.family.Outcome;
+import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.Entry;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.operation.CollectionOperation;
+import io.synap.protocol.operation.CollectionVerb;
+import io.synap.protocol.operation.CollectionWriter;
+import io.synap.protocol.operation.KvOperation;
+import io.synap.protocol.operation.Operation;
+import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.state.Sample;
+import io.synap.protocol.state.ShardImage;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Collections behave like Java's, and are the same after a replay and in images that are taken while they change. */
+class CollectionModelTest {
+    private static final Sample PART = new Sample(7, 1, 3);
+
+    private record Retained(Items items, List<Row> rows) {}
+
+    private record Copy(ShardImage image, Engine target, long digest, long partDigest, long usedBytes) {}
+
+    private final long seed = Long.getLong("synap.seed", System.nanoTime());
+    private final Random random = new Random(seed);
+    private final CollectionHistory history = new CollectionHistory(random);
+    private final TestStore store = new TestStore();
+    private final Engine replica = engine(43);
+    private final Shard shard = store.shardOf(CollectionHistory.key(0));
+    private final Map<String, ModelCollection> model = new HashMap<>();
+    private final Items items = new Items();
+    private final NativeBuffer text = new NativeBuffer(1 << 17);
+    private @Nullable Retained retained;
+    private @Nullable Copy copy;
+
+    private static Engine engine(long hashSeed) {
+        return new Engine(new EngineOptions(hashSeed, AccessTracking.NONE, 1 << 20));
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+        replica.close();
+    }
+
+    @Test
+    void aShortHistoryMatchesTheModel() throws IOException {
+        run(600);
+    }
+
+    @Test
+    @Tag("slow")
+    void aLongHistoryMatchesTheModel() throws IOException {
+        run(Integer.getInteger("synap.steps", 8_000));
+    }
+
+    private void run(int steps) throws IOException {
+        System.out.println("CollectionModelTest: -Dsynap.seed=" + seed);
+        for (int step = 0; step < steps; step++) {
+            store.now += random.nextInt(3);
+            model.values().forEach(each -> each.expire(store.now));
+            model.values().removeIf(each -> each.size() == 0 || (each.deadline != 0 && each.deadline <= store.now));
+            int key = random.nextInt(CollectionHistory.KEYS);
+            change(key);
+            if (random.nextInt(8) == 0) {
+                check(CollectionHistory.key(key));
+            }
+            if (random.nextInt(4) == 0) {
+                var _ = store.engine.tidy();
+            }
+            copySlice();
+        }
+        while (copy != null) {
+            copySlice();
+        }
+        checkRetained();
+        Shard other = replica.shard(shard.index());
+        assertThat(other.digest()).isEqualTo(shard.digest());
+        assertThat(other.usedBytes()).isEqualTo(shard.usedBytes());
+        var _ = apply(new KvOperation.Flush());
+        for (Engine engine : List.of(store.engine, replica)) {
+            while (engine.tidy()) {}
+            assertThat(engine.shard(shard.index()).pages().slabBytes()).isZero();
+        }
+    }
+
+    private Outcome apply(Operation operation) {
+        return TestStore.withEncoded(operation, encoded -> {
+            assertThat(OperationCodec.decode(encoded)).isEqualTo(operation);
+            long before = shard.sequence();
+            shard.apply(encoded, store.now, store.outcome, entry -> {});
+            if (shard.sequence() > before) {
+                replica.replay(shard.index(), shard.sequence(), shard.time(), encoded);
+            }
+            return store.outcome;
+        });
+    }
+
+    private void change(int number) {
+        String key = CollectionHistory.key(number);
+        ModelCollection present = model.get(key);
+        int choice = random.nextInt(1000);
+        if (choice < 60) {
+            var _ = apply(new SystemOperation.Advance(1 + random.nextInt(100), List.of()));
+        } else if (choice < 64) {
+            assertThat(apply(new KvOperation.Delete(bytes(key), TestStore.ALWAYS, false, false))
+                            .applied())
+                    .isEqualTo(present != null);
+            model.remove(key);
+        } else if (choice < 80 && present != null) {
+            present.deadline = choice < 72 ? 0 : store.now + 2000;
+            var _ = apply(
+                    choice < 72
+                            ? new KvOperation.Persist(bytes(key))
+                            : new KvOperation.Expire(bytes(key), present.deadline, KvOperation.ExpireRule.ALWAYS));
+        } else if (choice == 80) {
+            var _ = apply(new KvOperation.Flush());
+            model.clear();
+        } else {
+            ValueType type = present == null || choice < 110 ? ValueType.ofCode(1 + random.nextInt(4)) : present.type;
+            change(key, present, history.next(number, type, present == null ? 0 : present.size(), store.now));
+        }
+    }
+
+    private void change(String key, @Nullable ModelCollection present, CollectionOperation operation) {
+        Outcome outcome = apply(operation);
+        boolean replaces = (operation.options() & CollectionWriter.REPLACE) != 0;
+        if (present != null && present.type != operation.type() && !replaces) {
+            assertThat(outcome.rejection()).isEqualTo(ErrorCode.WRONG_TYPE);
+            return;
+        }
+        if (operation.verb() == CollectionVerb.COPY) {
+            String name = ModelCollection.text(
+                    ((CollectionOperation.Member) operation.items().getFirst()).member());
+            ModelCollection source = model.get(name);
+            boolean copies = source != null && source.type == operation.type() && !name.equals(key);
+            assertThat(outcome.applied()).isEqualTo(copies);
+            if (copies) {
+                model.put(key, Objects.requireNonNull(source).copy());
+            }
+            return;
+        }
+        ModelCollection next = present == null || replaces ? new ModelCollection(operation.type()) : present;
+        next.deadline = replaces ? operation.deadline() : next.deadline;
+        next.apply(operation, store.now);
+        model.put(key, next);
+        assertThat(List.of(
+                        outcome.number(),
+                        outcome.itemNumber(CollectionWriter.CHANGED),
+                        outcome.itemNumber(CollectionWriter.SIZE)))
+                .isEqualTo(List.of(next.number, next.changed, (long) next.size()));
+        assertThat(outcome.applied()).isEqualTo(next.number + next.changed > 0 || (replaces && present != null));
+    }
+
+    private void check(String key) {
+        ModelCollection expected = model.get(key);
+        Long entry = store.withEntry(key, address -> address);
+        assertThat(entry != null).isEqualTo(expected != null && expected.size() > 0);
+        if (entry == null || expected == null) {
+            return;
+        }
+        List<Row> rows = expected.rows();
+        items.open(shard, entry, store.now);
+        assertThat(Entry.deadline(entry)).isEqualTo(expected.deadline);
+        List<Row> read = checkRows(items, rows);
+        if (Entry.has(entry, Entry.INTEGERS)) {
+            assertThat(read).isSortedAccordingTo(Comparator.comparingLong(row -> Long.parseLong(row.member())));
+        } else if (items.isSmall() && expected.type == ValueType.HASH) {
+            assertThat(read).isEqualTo(rows);
+        }
+        if (expected.type != ValueType.LIST) {
+            checkMembers(expected, rows);
+        }
+        if (random.nextInt(3) == 0) {
+            checkRetained();
+            retained = new Retained(items.retain(), rows);
+        }
+    }
+
+    private static List<Row> checkRows(Items reader, List<Row> rows) {
+        List<Row> read = new ArrayList<>();
+        for (boolean more = reader.seek(0); more; more = reader.next()) {
+            read.add(row(reader));
+        }
+        assertThat(reader.size()).isEqualTo(rows.size());
+        assertThat(read.size()).isEqualTo(rows.size());
+        if (reader.type() == ValueType.HASH || reader.type() == ValueType.SET) {
+            assertThat(Set.copyOf(read).equals(Set.copyOf(rows))).isTrue();
+            return read;
+        }
+        assertThat(read.equals(rows)).isTrue();
+        int rank = rows.size() - 1;
+        for (boolean more = reader.seek(rank); more; more = reader.previous()) {
+            assertThat(reader.memberLength() == rows.get(rank--).member().length())
+                    .isTrue();
+        }
+        assertThat(rank).isEqualTo(-1);
+        return read;
+    }
+
+    private void checkMembers(ModelCollection expected, List<Row> rows) {
+        for (int i = 0; i < 10; i++) {
+            String member =
+                    i % 2 == 0 ? rows.get(random.nextInt(rows.size())).member() : ModelCollection.text(history.text());
+            Memory.copy(member.getBytes(StandardCharsets.ISO_8859_1), 0, text.address(), member.length());
+            Row row = expected.members.get(member);
+            assertThat(items.find(text.address(), member.length()) ? row(items) : null)
+                    .isEqualTo(row);
+            if (expected.type == ValueType.SORTED_SET) {
+                assertThat(items.rankOf(text.address(), member.length())).isEqualTo(rows.indexOf(row));
+                double score = row == null ? history.score() : row.score();
+                assertThat(items.countBelow(score, false))
+                        .isEqualTo(rows.stream()
+                                .filter(each -> each.score() < score)
+                                .count());
+                assertThat(items.countBelow(score, true))
+                        .isEqualTo(rows.stream()
+                                .filter(each -> each.score() <= score)
+                                .count());
+            }
+        }
+        List<Row> scanned = new ArrayList<>();
+        long cursor = 0;
+        do {
+            cursor = items.scan(cursor, 1 + random.nextInt(300), () -> scanned.add(row(items)));
+        } while (cursor != 0);
+        assertThat(scanned.size()).isEqualTo(rows.size());
+        assertThat(Set.copyOf(scanned).equals(Set.copyOf(rows))).isTrue();
+    }
+
+    private void checkRetained() {
+        if (retained != null) {
+            var _ = checkRows(retained.items, retained.rows);
+            retained.items.close();
+            retained = null;
+        }
+    }
+
+    private static Row row(Items reader) {
+        ValueType type = reader.type();
+        return new Row(
+                text(reader.member(), reader.memberLength()),
+                type == ValueType.HASH ? text(reader.value(), reader.valueLength()) : "",
+                type == ValueType.SORTED_SET ? reader.score() : 0,
+                reader.deadline());
+    }
+
+    private static String text(long address, int length) {
+        return new String(Memory.toArray(address, length), StandardCharsets.ISO_8859_1);
+    }
+
+    /** Reads an image so slowly that most collections change before they are written. */
+    private void copySlice() throws IOException {
+        Copy open = copy;
+        int index = shard.index();
+        if (open == null) {
+            if (random.nextInt(40) == 0) {
+                copy = new Copy(
+                        store.engine.openImage(index),
+                        engine(44),
+                        shard.digest(),
+                        shard.digest(PART),
+                        shard.usedBytes());
+            }
+        } else if (random.nextInt(3) == 0
+                && !open.image.next((address, length) -> open.target.restoreItems(index, address, length))) {
+            open.target.restoreEnd(index, open.image.sequence(), open.image.time());
+            Shard restored = open.target.shard(index);
+            assertThat(List.of(restored.digest(), restored.digest(PART), restored.usedBytes()))
+                    .isEqualTo(List.of(open.digest, open.partDigest, open.usedBytes));
+            open.image.close();
+            open.target.close();
+            copy = null;
+        }
+    }
+}

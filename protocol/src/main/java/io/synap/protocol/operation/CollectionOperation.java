@@ -1,0 +1,92 @@
+package io.synap.protocol.operation;
+
+import io.synap.protocol.memory.Memory;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A change of a hash, list, set or sorted set, see {@link CollectionWriter}.
+ *
+ * @param deadline of the key, with the option REPLACE; otherwise 0
+ * @param rank of INSERT and SET; otherwise 0
+ */
+public record CollectionOperation(
+        CollectionVerb verb, ValueType type, Bytes key, int options, long deadline, long rank, List<Item> items)
+        implements Operation {
+    /** What the operation takes depends on its verb and type. */
+    public sealed interface Item {}
+
+    /** A member, a field without its value, an item of a list, or the source of COPY. */
+    public record Member(Bytes member) implements Item {}
+
+    /** @param deadline 0 without the option WITH_DEADLINES */
+    public record Field(Bytes field, Bytes value, long deadline) implements Item {}
+
+    public record Scored(Bytes member, double score) implements Item {}
+
+    public record Deadline(Bytes field, long deadline) implements Item {}
+
+    public record Range(long rank, long count) implements Item {}
+
+    OperationWriter encoded() {
+        OperationWriter out = new OperationWriter()
+                .begin(OperationType.COLLECTION, CollectionWriter.flags(deadline, rank), key, deadline, rank)
+                .putByte(verb.code())
+                .putByte(type.code())
+                .putByte(options);
+        for (Item item : items) {
+            switch (item) {
+                case Member each -> out.putBytes(each.member);
+                case Scored each -> out.putBytes(each.member).putLong(Double.doubleToRawLongBits(each.score));
+                case Deadline each -> out.putBytes(each.field).putLong(each.deadline);
+                case Range each -> out.putLong(each.rank).putLong(each.count);
+                case Field each -> {
+                    out.putBytes(each.field).putBytes(each.value);
+                    if ((options & CollectionWriter.WITH_DEADLINES) != 0) {
+                        out.putLong(each.deadline);
+                    }
+                }
+            }
+        }
+        var _ = out.end();
+        return out;
+    }
+
+    static CollectionOperation decode(long operation) {
+        CollectionVerb verb = CollectionVerb.of(operation);
+        ValueType type = CollectionWriter.type(operation);
+        int options = CollectionWriter.options(operation);
+        BodyReader body = new BodyReader().of(operation);
+        body.skip(CollectionWriter.HEAD_BYTES);
+        List<Item> items = new ArrayList<>();
+        while (body.hasMore()) {
+            items.add(
+                    verb == CollectionVerb.REMOVE_RANGES
+                            ? new Range(body.getLong(), body.getLong())
+                            : item(verb, type, options, body));
+        }
+        Bytes key = Bytes.of(Memory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+        return new CollectionOperation(
+                verb,
+                type,
+                key,
+                options,
+                EncodedOperation.deadline(operation),
+                EncodedOperation.argument(operation),
+                List.copyOf(items));
+    }
+
+    private static Item item(CollectionVerb verb, ValueType type, int options, BodyReader body) {
+        Bytes member = Bytes.of(body.array());
+        if (verb == CollectionVerb.PUT && type == ValueType.HASH) {
+            return new Field(
+                    member,
+                    Bytes.of(body.array()),
+                    (options & CollectionWriter.WITH_DEADLINES) == 0 ? 0 : body.getLong());
+        }
+        if (verb == CollectionVerb.PUT && type == ValueType.SORTED_SET) {
+            return new Scored(member, Double.longBitsToDouble(body.getLong()));
+        }
+        return verb == CollectionVerb.EXPIRE ? new Deadline(member, body.getLong()) : new Member(member);
+    }
+}
