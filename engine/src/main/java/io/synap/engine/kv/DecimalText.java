@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Source: Redis, {@code util.c}, string2ll, string2ld and ld2string. Decimal numbers are computed exactly and
  * rounded to 17 places, so every machine gets the same result. Redis' hexadecimal floats are not supported.
  */
-final class DecimalText {
+public final class DecimalText {
     /** The length of the longest 64-bit integer. */
     static final int INTEGER_BYTES_MAX = 20;
 
@@ -82,8 +82,16 @@ final class DecimalText {
         return length;
     }
 
+    /** The text for {@link #decimal}; empty if it is too long for a number. */
+    public static String text(long address, int length) {
+        if (length > DECIMAL_BYTES_MAX) {
+            return "";
+        }
+        return new String(Memory.toArray(address, length), StandardCharsets.ISO_8859_1);
+    }
+
     /** Parses a decimal number; null if the text is not one. */
-    static @Nullable BigDecimal decimal(String text) {
+    public static @Nullable BigDecimal decimal(String text) {
         Matcher matcher = DECIMAL.matcher(text);
         if (!matcher.matches()) {
             return null;
@@ -98,12 +106,12 @@ final class DecimalText {
         return fits || number.signum() == 0 ? number : null;
     }
 
-    static boolean isInfinity(String text) {
+    public static boolean isInfinity(String text) {
         return INFINITY.matcher(text).matches();
     }
 
     /** The sum as text, or null if it is too large. */
-    static byte @Nullable [] sum(BigDecimal left, BigDecimal right) {
+    public static byte @Nullable [] sum(BigDecimal left, BigDecimal right) {
         BigDecimal sum = left.add(right).setScale(DECIMAL_PLACES, RoundingMode.HALF_EVEN);
         if (sum.precision() - sum.scale() - 1 > MAGNITUDE_MAX) {
             return null;

@@ -18,7 +18,6 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import java.lang.foreign.Arena;
 import java.math.BigDecimal;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -243,8 +242,8 @@ public final class KeyWriter {
     }
 
     private void incrementFloat(Outcome outcome, ValueSink sink) {
-        String base = present == 0 ? "0" : text(Entry.value(present), Entry.valueLength(present));
-        String delta = text(EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
+        String base = present == 0 ? "0" : DecimalText.text(Entry.value(present), Entry.valueLength(present));
+        String delta = DecimalText.text(EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
         BigDecimal left = DecimalText.decimal(base);
         BigDecimal right = DecimalText.decimal(delta);
         if (left == null || right == null) {
@@ -265,13 +264,6 @@ public final class KeyWriter {
             change(outcome, presentDeadline(), content.replacing(source, sum.length));
         }
         sink.value(present);
-    }
-
-    private static String text(long address, int length) {
-        if (length > DecimalText.DECIMAL_BYTES_MAX) {
-            return "";
-        }
-        return new String(Memory.toArray(address, length), StandardCharsets.ISO_8859_1);
     }
 
     private void append(Outcome outcome) {

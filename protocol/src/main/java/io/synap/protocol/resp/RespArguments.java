@@ -1,8 +1,10 @@
 package io.synap.protocol.resp;
 
 import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.NativeBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request's arguments as ranges of native memory. Confined to its parser's thread; valid until the parser continues
@@ -11,6 +13,9 @@ import java.util.Arrays;
 public final class RespArguments {
     /** How many ranges are kept allocated between requests. */
     private static final int KEPT_MAX = 16 * 1024;
+
+    /** The memory of a copy. */
+    private @Nullable NativeBuffer memory;
 
     private long base;
     private int[] ranges = new int[32];
@@ -57,6 +62,20 @@ public final class RespArguments {
     public String latin1(int index, int lengthMax) {
         byte[] beginning = Memory.toArray(address(index), Math.min(length(index), lengthMax));
         return new String(beginning, StandardCharsets.ISO_8859_1);
+    }
+
+    /** A copy that has its own memory. */
+    public RespArguments copy() {
+        RespArguments copy = new RespArguments();
+        copy.memory = new NativeBuffer(Math.toIntExact(bytesFrom(0)));
+        copy.base = copy.memory.address();
+        long offset = 0;
+        for (int i = 0; i < count; i++) {
+            Memory.copy(address(i), copy.base + offset, length(i));
+            copy.add(offset, length(i));
+            offset += length(i);
+        }
+        return copy;
     }
 
     public byte[] bytes(int index) {

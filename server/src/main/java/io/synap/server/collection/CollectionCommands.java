@@ -1,5 +1,7 @@
 package io.synap.server.collection;
 
+import java.util.random.RandomGenerator;
+
 /** The handlers of this package. */
 public final class CollectionCommands {
 
@@ -16,5 +18,12 @@ public final class CollectionCommands {
     private CollectionCommands() {}
 
     /** Creates the handlers for one thread. */
-    public static void register(Table table) {}
+    public static void register(Table table, RandomGenerator random) {
+        CollectionKeys keys = new CollectionKeys(random);
+        new HashCommands(keys).register(table);
+        new FieldDeadlines(keys).register(table);
+        new SetCommands(keys).register(table);
+        new ListCommands(keys).register(table);
+        new ListPops(keys).register(table);
+    }
 }

@@ -2,8 +2,11 @@ package io.synap.server.collection;
 
 import io.synap.engine.family.Outcome;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.ValueType;
 import io.synap.server.node.Access;
+import io.synap.server.node.Waiters;
 import io.synap.server.notify.KeyEvent;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A command with its arguments; argument 0 is its name. Confined to one thread, which reuses it: a handler must not keep it or its
@@ -62,6 +65,26 @@ public interface Request {
 
     /** Whether the command is a part of a transaction or script. Then it must not wait or continue later. */
     boolean isAtomic();
+
+    /** The error for a deadline that is out of range. */
+    SynapException invalidExpire();
+
+    /** Executes the rest of the command in steps, and closes them. Other clients are served in between, unless it is atomic. */
+    void run(Steps steps);
+
+    /** Ends the reply with elements, and closes them. A connection gets them as fast as its client reads. */
+    void stream(Elements elements);
+
+    /**
+     * Waits until one of the keys between two arguments has this type, and then calls the handler again. The reply is a null array at the
+     * timeout, and at once if the command cannot wait.
+     *
+     * @param timeoutMillis 0 for none
+     */
+    void block(ValueType type, int firstKey, int lastKey, long timeoutMillis);
+
+    /** The place of the command among those that {@link #block}; null when its handler is called for the first time. */
+    Waiters.@Nullable Waiter waiter();
 
     /** Names the event of the next write, for notifications and the change feed. */
     default void event(KeyEvent event) {

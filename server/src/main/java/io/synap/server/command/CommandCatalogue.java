@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 public final class CommandCatalogue {
     public static final List<CommandSpec> ALL = Stream.of(
                     KeyCatalogue.ALL,
+                    HashCatalogue.ALL,
+                    SetCatalogue.ALL,
+                    ListCatalogue.ALL,
                     StreamCatalogue.ALL,
                     TopicCatalogue.ALL,
                     QueueCatalogue.ALL,

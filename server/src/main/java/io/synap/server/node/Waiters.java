@@ -9,8 +9,10 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.server.limit.Limit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -18,7 +20,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients that wait for a message in a queue or for a new event in a room, in order of arrival. Thread-safe.
+ * Clients that wait for a message in a queue, a new event in a room or an element of a key, in order of arrival. Thread-safe.
  *
  * <p>On an event loop: make an attempt; if there is nothing, {@link #add} it and call {@link Waiter#tryNow}, because a
  * message may have arrived in between. From then on the attempt runs on that loop each time something is ready,
@@ -29,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * until one finds nothing. An event in a room wakes all its waiters. A client that does not wait may receive a
  * message before the woken waiter, which then keeps its place. A waiter that has its maximum number of messages is
  * skipped.
+ *
+ * <p>Keys are served strictly in order: only the first waiter of a line is woken and may take from the key, and it wakes the next
+ * one when it leaves. Clients that do not wait can let the line go first, see {@link #afterServing}.
  */
 public final class Waiters {
     /** The approximate memory of waiting for a name, in addition to the name. */
@@ -46,7 +51,8 @@ public final class Waiters {
         boolean hasReady(int shard, byte[] queue);
     }
 
-    private record Name(Family.Kind kind, Bytes bytes, int shard, int database) {
+    /** @param sorted whether the waiters for a key want a sorted set, not a list */
+    private record Name(Family.Kind kind, Bytes bytes, int shard, int database, boolean sorted) {
         /** Only keys have a database here. The waiters of a room are all woken anyway, and each looks into its own database. */
         Name {
             database = kind == Family.Kind.KEY ? database : 0;
@@ -77,6 +83,10 @@ public final class Waiters {
 
         @Nullable
         Place last;
+
+        /** While the waiters for a key take its new elements: what runs after that. Otherwise null. */
+        @Nullable
+        List<Runnable> afterServing;
 
         Line add(Place place) {
             link(last, place);
@@ -112,6 +122,8 @@ public final class Waiters {
     private final AtomicIntegerArray counts = new AtomicIntegerArray(Slots.SHARDS);
 
     private final AtomicLong bytes = new AtomicLong();
+    /** The number of lines whose waiters are taking new elements. */
+    private final AtomicInteger serving = new AtomicInteger();
 
     Waiters(Stock stock) {
         this.stock = stock;
@@ -135,11 +147,21 @@ public final class Waiters {
 
     /** As {@link #add(Family.Kind, long, int, Executor, BooleanSupplier)}, for any of several names. */
     public Waiter add(Family.Kind kind, List<byte[]> names, Executor loop, BooleanSupplier attempt) {
-        return add(kind, 0, names, loop, attempt);
+        return add(kind, 0, false, names, loop, attempt);
     }
 
-    /** As {@link #add(Family.Kind, List, Executor, BooleanSupplier)}, for names in a database. */
-    public Waiter add(Family.Kind kind, int database, List<byte[]> names, Executor loop, BooleanSupplier attempt) {
+    /**
+     * As {@link #add(Family.Kind, List, Executor, BooleanSupplier)}, for names in a database.
+     *
+     * @param sorted whether it waits for keys to be sorted sets, not lists
+     */
+    public Waiter add(
+            Family.Kind kind,
+            int database,
+            boolean sorted,
+            List<byte[]> names,
+            Executor loop,
+            BooleanSupplier attempt) {
         long more = names.stream()
                 .mapToLong(name -> NAME_OVERHEAD_BYTES + name.length)
                 .sum();
@@ -149,7 +171,7 @@ public final class Waiters {
         }
         Waiter waiter = new Waiter(loop, attempt, more);
         for (byte[] bytes : names) {
-            Name name = new Name(kind, Bytes.of(bytes), Slots.shardOf(bytes), database);
+            Name name = new Name(kind, Bytes.of(bytes), Slots.shardOf(bytes), database, sorted);
             Place place = new Place(name, waiter);
             waiter.places.add(place);
             lines.compute(name, (same, line) -> (line == null ? new Line() : line).add(place));
@@ -161,7 +183,46 @@ public final class Waiters {
     /** Called by the engine under the shard's lock. */
     void ready(int shard, int database, Family.Kind kind, byte[] name) {
         if (counts.get(shard) > 0) {
-            wake(new Name(kind, Bytes.of(name), shard, database));
+            wake(new Name(kind, Bytes.of(name), shard, database, false));
+            if (kind == Family.Kind.KEY) {
+                wake(new Name(kind, Bytes.of(name), shard, database, true));
+            }
+        }
+    }
+
+    /** Whether the waiters of some key are taking new elements. */
+    public boolean isServing() {
+        return serving.get() > 0;
+    }
+
+    /**
+     * If the waiters of a key are taking new elements, returns true and runs the action once after that, on any thread. It must only
+     * add a task to an event loop.
+     */
+    public boolean afterServing(int database, byte[] key, Runnable action) {
+        boolean[] added = {false};
+        for (int i = 0; i < 2 && !added[0]; i++) {
+            wake(
+                    new Name(Family.Kind.KEY, Bytes.of(key), Slots.shardOf(key), database, i > 0),
+                    line -> added[0] = line.afterServing != null && line.afterServing.add(action));
+        }
+        return added[0];
+    }
+
+    private void beginServing(Line line) {
+        if (line.afterServing == null) {
+            line.afterServing = new ArrayList<>(0);
+            serving.incrementAndGet();
+        }
+        var _ = Objects.requireNonNull(line.first).waiter.wake();
+    }
+
+    private void endServing(Line line) {
+        List<Runnable> actions = line.afterServing;
+        if (actions != null) {
+            line.afterServing = null;
+            serving.decrementAndGet();
+            actions.forEach(Runnable::run);
         }
     }
 
@@ -175,7 +236,11 @@ public final class Waiters {
     }
 
     private void wake(Name name) {
-        wake(name, name.kind == Family.Kind.QUEUE ? line -> wakeOne(line.first) : line -> wakeEach(line.first));
+        switch (name.kind) {
+            case QUEUE -> wake(name, line -> wakeOne(line.first));
+            case KEY -> wake(name, this::beginServing);
+            default -> wake(name, line -> wakeEach(line.first));
+        }
     }
 
     private void wake(Name name, Consumer<Line> waking) {
@@ -203,9 +268,19 @@ public final class Waiters {
     private void remove(Waiter waiter) {
         bytes.addAndGet(-waiter.bytes);
         for (Place place : waiter.places) {
-            lines.computeIfPresent(place.name, (same, line) -> line.remove(place));
+            lines.computeIfPresent(place.name, (same, line) -> leave(line, place));
             counts.decrementAndGet(place.name.shard);
         }
+    }
+
+    private @Nullable Line leave(Line line, Place place) {
+        Line left = line.remove(place);
+        if (left == null) {
+            endServing(line);
+        } else if (place.name.kind == Family.Kind.KEY && place.before == null) {
+            var _ = Objects.requireNonNull(place.behind).waiter.wake();
+        }
+        return left;
     }
 
     /** A waiting client. Confined to its event loop, except where noted. */
@@ -258,6 +333,19 @@ public final class Waiters {
             }
         }
 
+        /** Makes an attempt in a later turn of its loop. */
+        public void trySoon() {
+            var _ = wake();
+        }
+
+        /** Whether no other waiter is before this one for the name with this index. */
+        public boolean isFirst(int index) {
+            Place place = places.get(index);
+            boolean[] first = {false};
+            Waiters.this.wake(place.name, line -> first[0] = place.before == null);
+            return first[0];
+        }
+
         /** Stops waiting; has no effect the second time. */
         public void cancel() {
             if (!over) {
@@ -303,8 +391,18 @@ public final class Waiters {
                 Name name = place.name;
                 if (name.kind == Family.Kind.QUEUE && stock.hasReady(name.shard, name.bytes.toArray())) {
                     Waiters.this.wake(name, _ -> wakeOne(place.behind));
+                } else if (name.kind == Family.Kind.KEY) {
+                    Waiters.this.wake(name, line -> {
+                        if (place.before == null && !isWoken()) {
+                            endServing(line);
+                        }
+                    });
                 }
             }
+        }
+
+        private synchronized boolean isWoken() {
+            return woken;
         }
     }
 }

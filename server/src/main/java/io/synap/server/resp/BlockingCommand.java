@@ -9,12 +9,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that waits for queues or rooms until it can be answered, its timeout expires, or its client disconnects.
+ * A command that waits for queues, rooms or keys until it can be answered, its timeout expires, or its client disconnects.
  * Confined to the connection's event loop.
  */
 final class BlockingCommand {
     /** The space that the log must have before an attempt, since most attempts write. */
-    private static final int ATTEMPT_BYTES = 16 * 1024;
+    private static final int ATTEMPT_BYTES = 1024 * 1024;
 
     /** An attempt to answer the command. */
     interface Attempt {
@@ -34,12 +34,12 @@ final class BlockingCommand {
     private final Waiters.Waiter waiter;
     private @Nullable Suspension suspension;
 
-    private BlockingCommand(Call call, Family.Kind kind, List<byte[]> names, Attempt attempt) {
+    private BlockingCommand(Call call, Family.Kind kind, boolean sorted, List<byte[]> names, Attempt attempt) {
         this.connection = call.connection();
         this.access = call.access();
         this.eventLoop = call.loop().eventLoop();
         this.attempt = attempt;
-        this.waiter = access.waiters().add(kind, access.database(), names, eventLoop, this::wake);
+        this.waiter = access.waiters().add(kind, access.database(), sorted, names, eventLoop, this::wake);
     }
 
     /**
@@ -55,16 +55,29 @@ final class BlockingCommand {
             answerLast(attempt, call.reply());
             return;
         }
-        BlockingCommand blocking = new BlockingCommand(call, kind, names, attempt);
+        BlockingCommand blocking = new BlockingCommand(call, kind, false, names, attempt);
         // A message may have arrived before the waiter was added.
         if (attempt.answer(call.reply(), false)) {
             blocking.waiter.cancel();
             return;
         }
-        Suspension waiting = call.connection().suspend();
-        waiting.whenOver(blocking.waiter::cancel);
+        blocking.suspend(timeoutMillis);
+    }
+
+    /** Lets the connection wait for keys, after the caller has found nothing. */
+    static Waiters.Waiter awaitKeys(Call call, boolean sorted, List<byte[]> keys, long timeoutMillis, Attempt attempt) {
+        BlockingCommand blocking = new BlockingCommand(call, Family.Kind.KEY, sorted, keys, attempt);
+        blocking.suspend(timeoutMillis);
+        // An element may have arrived before the waiter was added.
+        blocking.waiter.trySoon();
+        return blocking.waiter;
+    }
+
+    private void suspend(long timeoutMillis) {
+        Suspension waiting = connection.suspend();
+        waiting.whenOver(waiter::cancel);
         waiting.mayBeUnblocked(reply -> answerLast(attempt, reply));
-        blocking.suspension = waiting;
+        suspension = waiting;
         waiting.timeOutIn(timeoutMillis);
     }
 

@@ -6,12 +6,17 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespText;
+import io.synap.server.collection.CollectionCommands;
+import io.synap.server.collection.Elements;
 import io.synap.server.collection.Request;
+import io.synap.server.collection.Steps;
 import io.synap.server.command.AllowedNames;
 import io.synap.server.kv.KvCommands;
 import io.synap.server.node.Access;
+import io.synap.server.node.Waiters;
 import io.synap.server.queue.QueueCommands;
 import io.synap.server.queue.QueueReceiver;
 import io.synap.server.security.Domain;
@@ -40,6 +45,7 @@ final class Call implements Request {
     private boolean atomic;
     private boolean postponed;
     private @Nullable Progress progress;
+    private Waiters.@Nullable Waiter waiter;
     private boolean missed;
     private int named;
     private AllowedNames allowed = AllowedNames.ALL;
@@ -80,6 +86,7 @@ final class Call implements Request {
         postponed = false;
         progress = from.progress();
         atomic = access().isInUnit();
+        waiter = null;
         missed = false;
         named = 0;
         from.client().executing(commandName);
@@ -300,7 +307,8 @@ final class Call implements Request {
     /** Whether the log has space for this size. If not, the command must return, and is called again. */
     @Override
     public boolean hasLogSpace(long bytes) {
-        postponed = !access().hasLogSpace(bytes);
+        // A command that has waited checks before each attempt.
+        postponed = waiter == null && !access().hasLogSpace(bytes);
         if (postponed) {
             caller().awaitLog();
         }
@@ -318,6 +326,59 @@ final class Call implements Request {
             caller().awaitTurn();
         }
         return postponed;
+    }
+
+    @Override
+    public void run(Steps steps) {
+        boolean continues = false;
+        try {
+            while (!continues && !steps.step(this)) {
+                continues = postponed || (!atomic && isSliceOver(Steps.ITEMS / 4));
+            }
+        } finally {
+            if (continues) {
+                progress().keep(steps);
+            } else {
+                steps.close();
+            }
+        }
+    }
+
+    /** Executes a handler of collections, or continues its steps. */
+    void executeOrContinue(CollectionCommands.Handler handler) {
+        Steps begun = progress == null ? null : progress.takeSteps();
+        if (begun == null) {
+            handler.execute(this);
+        } else {
+            run(begun);
+        }
+    }
+
+    @Override
+    public void stream(Elements elements) {
+        if (hasConnection() && !atomic) {
+            reply.append(new ReplyPart.Streamed(elements, loop.newReply(reply.isResp3())));
+        } else {
+            elements.writeAll(reply);
+        }
+    }
+
+    @Override
+    public void block(ValueType type, int firstKey, int lastKey, long timeoutMillis) {
+        if (!hasConnection() || atomic) {
+            reply.nullArray();
+        } else if (waiter == null) {
+            BlockedPop.await(this, type, firstKey, lastKey, timeoutMillis);
+        }
+    }
+
+    @Override
+    public Waiters.@Nullable Waiter waiter() {
+        return waiter;
+    }
+
+    void waiter(Waiters.@Nullable Waiter place) {
+        waiter = place;
     }
 
     /** Whether the command has to be called again. */
@@ -387,7 +448,8 @@ final class Call implements Request {
         return new SynapException(ErrorCode.WRONG_ARITY, "wrong number of arguments for '" + name + "' command");
     }
 
-    SynapException invalidExpire() {
+    @Override
+    public SynapException invalidExpire() {
         return new SynapException(ErrorCode.INVALID_EXPIRE, "invalid expire time in '" + name + "' command");
     }
 }

@@ -196,6 +196,9 @@ final class CommandDispatcher {
             connection.stops().awaitShard();
             return true;
         }
+        if (connection.input().progress() == null && BlockedPop.holds(connection, command, arguments)) {
+            return true;
+        }
         if (command.writes() && !access.hasLogSpace(logBytes(arguments))) {
             connection.stops().awaitLog();
             return true;

@@ -30,7 +30,9 @@ final class CommandTable {
         new LimitCommands().register(table);
         new KeyCommands(rooms, new TopicCommands(access, TopicLimits.DEFAULTS)).register(table);
         new KeyspaceCommands(shared.node().newRandom()).register(table);
-        CollectionCommands.register((name, handler) -> table.add(name, handler::execute));
+        CollectionCommands.register(
+                (name, handler) -> table.add(name, call -> call.executeOrContinue(handler)),
+                shared.node().newRandom());
         new ObjectCommands().register(table);
         addRooms(table, shared, rooms, metrics);
         new QueueAdminCommands().register(table);

@@ -108,9 +108,7 @@ final class ConnectionOutput {
         if (output == null) {
             return false;
         }
-        long before = output.bytes();
-        output.drain(context, loop.node().synced());
-        sent(before - output.bytes());
+        sent(output.drain(context, loop.node().synced()));
         unflushed = true;
         if (output.isEmpty()) {
             held = null;

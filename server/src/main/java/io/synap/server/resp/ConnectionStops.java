@@ -28,10 +28,13 @@ final class ConnectionStops {
 
     /** The suspended command is a login. */
     static final int LOGGING_IN = 1 << 8;
+    /** Blocked clients take elements of a key that the next command uses. */
+    static final int AWAITING_WAITERS = 1 << 9;
 
     private final RespConnection connection;
     private final EventExecutor eventLoop;
     private int reasons;
+    private boolean yielded;
     private volatile @Nullable Suspension suspension;
 
     ConnectionStops(RespConnection connection, EventExecutor eventLoop) {
@@ -76,6 +79,21 @@ final class ConnectionStops {
     void awaitTurn() {
         add(AWAITING_TURN);
         TimeSlices.next(eventLoop, () -> resumeAfter(AWAITING_TURN));
+    }
+
+    /** Thread-safe. */
+    void resumeAfterWaiters() {
+        eventLoop.execute(() -> {
+            yielded = true;
+            resumeAfter(AWAITING_WAITERS);
+        });
+    }
+
+    /** Whether the next command has let blocked clients go first. */
+    boolean takeYielded() {
+        boolean before = yielded;
+        yielded = false;
+        return before;
     }
 
     /** Stops until the current command is answered. */

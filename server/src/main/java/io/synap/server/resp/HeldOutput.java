@@ -24,6 +24,8 @@ final class HeldOutput {
     private long textBytes;
     /** The sent part of the first element, if that is a large value. */
     private int sent;
+    /** What the present call of {@link #drain} has written. */
+    private long written;
 
     void add(List<ReplyPart> parts, long position) {
         for (ReplyPart each : parts) {
@@ -59,8 +61,9 @@ final class HeldOutput {
         return textBytes;
     }
 
-    /** Writes output that may be sent, up to the capacity of the channel; the caller flushes. */
-    void drain(ChannelHandlerContext context, long synced) {
+    /** Writes output that may be sent, up to the capacity of the channel, and returns its size; the caller flushes. */
+    long drain(ChannelHandlerContext context, long synced) {
+        written = 0;
         Held head = queue.peek();
         long least = bytes - DRAINED_BYTES;
         while (head != null
@@ -76,17 +79,27 @@ final class HeldOutput {
                 head = queue.peek();
             }
         }
+        return written;
     }
 
     /** Writes a part or a chunk of it; returns whether all of it is written. */
     private boolean write(ReplyPart part, ChannelHandlerContext context) {
         return switch (part) {
             case ReplyPart.Text text -> {
+                written += text.bytes();
                 ByteBuf ready = ConnectionBuffers.forSocket(text.buffer(), context.channel());
                 var _ = context.write(ready, context.voidPromise());
                 yield true;
             }
             case LargeRange range -> writeChunk(range, context);
+            case ReplyPart.Streamed rest -> {
+                boolean more = rest.fill();
+                rest.chunk().take().forEach(text -> write(text, context));
+                if (!more) {
+                    rest.release();
+                }
+                yield !more;
+            }
         };
     }
 
@@ -97,6 +110,7 @@ final class HeldOutput {
         chunk.writerIndex(length);
         var _ = context.write(chunk, context.voidPromise());
         sent += length;
+        written += length;
         if (sent < range.length()) {
             return false;
         }

@@ -1,5 +1,6 @@
 package io.synap.server.resp;
 
+import io.synap.server.collection.Steps;
 import io.synap.server.socket.TimeSlices;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ final class Progress {
     private int next = 1;
     private long total;
     private @Nullable Reply gathered;
+    private @Nullable Steps unfinished;
     private int steps;
     private long sliceBegan;
     private long nanos;
@@ -53,6 +55,18 @@ final class Progress {
             gathered = results;
         }
         return results;
+    }
+
+    /** Keeps the steps of a command until its next slice; they are closed if it ends before that. */
+    void keep(Steps rest) {
+        unfinished = rest;
+    }
+
+    @Nullable
+    Steps takeSteps() {
+        Steps rest = unfinished;
+        unfinished = null;
+        return rest;
     }
 
     long gatheredBytes() {
@@ -107,6 +121,10 @@ final class Progress {
 
     /** Ends the command, and drops results that are in no reply. */
     void end() {
+        Steps rest = takeSteps();
+        if (rest != null) {
+            rest.close();
+        }
         Reply results = gathered;
         if (results != null) {
             results.discard();

@@ -109,10 +109,10 @@ abstract sealed class ReplyBuffer permits Reply {
         forgetSegment();
     }
 
-    /** Appends a part of a large value. */
-    void append(ReplyPart.LargeRange range) {
+    /** Appends a part that is written when the socket can take it. */
+    void append(ReplyPart part) {
         closeSegment();
-        add(range);
+        add(part);
     }
 
     /** Appends the content of another reply, and empties that. */

@@ -3,6 +3,7 @@ package io.synap.server.resp;
 import io.netty.buffer.ByteBuf;
 import io.synap.engine.memory.LargeValue;
 import io.synap.protocol.memory.Memory;
+import io.synap.server.collection.Elements;
 import java.lang.foreign.Arena;
 
 /** A part of the output of one connection. Its last owner releases it. */
@@ -29,6 +30,40 @@ sealed interface ReplyPart {
         @Override
         public void copyTo(byte[] target, int at) {
             buffer.getBytes(buffer.readerIndex(), target, at, buffer.readableBytes());
+        }
+    }
+
+    /**
+     * The rest of a long reply, which is written in chunks when the socket can take them. It counts as one chunk.
+     *
+     * @param chunk is empty between two chunks
+     */
+    record Streamed(Elements elements, Reply chunk) implements ReplyPart {
+        private static final int CHUNK_BYTES = 12 * 1024;
+
+        /** Writes the next chunk; returns whether more may follow. */
+        boolean fill() {
+            boolean more = true;
+            while (more && chunk.bytes() < CHUNK_BYTES) {
+                more = elements.writeNext(chunk);
+            }
+            return more;
+        }
+
+        @Override
+        public long bytes() {
+            return CHUNK_BYTES;
+        }
+
+        @Override
+        public void release() {
+            elements.close();
+            chunk.discard();
+        }
+
+        @Override
+        public void copyTo(byte[] target, int at) {
+            throw new IllegalStateException("only a connection gets a reply in chunks");
         }
     }
 

@@ -1,0 +1,127 @@
+package io.synap.server.collection;
+
+import io.synap.engine.collection.Items;
+import io.synap.engine.kv.Entry;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.ValueType;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A command that reads whole collections, in steps and from retained versions; {@link Request#run} executes it. Confined to one event loop.
+ *
+ * <p>It is atomic. One that only reads sees all its sources as they were at its start. One that writes does so in a unit, if its sources
+ * are unchanged; if they are not, it calculates again in that unit.
+ */
+public abstract class Calculation implements Steps {
+    private static final int SOURCES_MAX = 10_000;
+
+    protected final CollectionKeys keys;
+
+    private final ValueType type;
+    private final int firstKey;
+    private final int lastKey;
+    private final int destination;
+    private final List<Items> sources = new ArrayList<>();
+    private long @Nullable [] versions;
+
+    /**
+     * The sources are the keys between two arguments, inclusive.
+     *
+     * @param destination the argument with the key that it writes; 0 for none
+     */
+    protected Calculation(CollectionKeys keys, ValueType type, int firstKey, int lastKey, int destination) {
+        if (lastKey - firstKey >= SOURCES_MAX) {
+            throw new SynapException(ErrorCode.LIMIT_REACHED, "a command can combine at most " + SOURCES_MAX + " keys");
+        }
+        this.keys = keys;
+        this.type = type;
+        this.firstKey = firstKey;
+        this.lastKey = lastKey;
+        this.destination = destination;
+    }
+
+    /** Opens a source. */
+    protected Items open(Request request, int key) {
+        return destination == key ? keys.open(request, key, type) : keys.read(request, key, type);
+    }
+
+    /** Begins to calculate, also a second time. The list is in the order of the keys, and may be reordered. */
+    protected abstract void start(List<Items> retained);
+
+    /** Handles about {@link Steps#ITEMS} items, and returns whether the result is complete. */
+    protected abstract boolean advance(Request request);
+
+    /** Writes the reply, and in a unit the destination. */
+    protected abstract void finish(Request request);
+
+    @Override
+    public final boolean step(Request request) {
+        if (versions == null) {
+            return locked(request, false);
+        }
+        if (!advance(request)) {
+            return false;
+        }
+        if (destination == 0) {
+            finish(request);
+            return true;
+        }
+        return locked(request, true);
+    }
+
+    private boolean locked(Request request, boolean last) {
+        if (destination > 0 && !last && !CollectionKeys.hasLogSpace(request)) {
+            return false;
+        }
+        long written = destination == 0 ? 0 : CollectionKeys.shards(request, destination, destination);
+        request.access().begin(written | CollectionKeys.shards(request, firstKey, lastKey));
+        try {
+            long[] present = versions(request);
+            boolean done = Arrays.equals(versions, present);
+            if (!done) {
+                versions = present;
+                retain(request);
+                do {
+                    done = advance(request);
+                } while (last && !done);
+            }
+            if (done) {
+                finish(request);
+            }
+            return done;
+        } finally {
+            request.access().commit();
+        }
+    }
+
+    private long[] versions(Request request) {
+        long[] all = new long[lastKey - firstKey + 1];
+        for (int key = firstKey; key <= lastKey; key++) {
+            long entry = request.access().findLocked(request.address(key), request.length(key));
+            all[key - firstKey] = entry == 0 ? 0 : Entry.version(entry);
+        }
+        return all;
+    }
+
+    private void retain(Request request) {
+        release();
+        for (int key = firstKey; key <= lastKey; key++) {
+            sources.add(open(request, key).retain());
+        }
+        start(sources);
+    }
+
+    private void release() {
+        sources.forEach(Items::close);
+        sources.clear();
+    }
+
+    @Override
+    public void close() {
+        release();
+    }
+}

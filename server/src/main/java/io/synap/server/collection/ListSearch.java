@@ -1,0 +1,172 @@
+package io.synap.server.collection;
+
+import static io.synap.server.collection.CollectionKeys.write;
+
+import io.synap.engine.collection.Items;
+import io.synap.protocol.memory.Memory;
+import io.synap.protocol.operation.CollectionWriter;
+import io.synap.protocol.operation.ValueType;
+import io.synap.server.notify.KeyEvent;
+import java.util.List;
+
+/** A command that looks for equal elements in a list. Confined to one event loop; an instance is one command. */
+abstract class ListSearch extends Calculation {
+    /** The argument with the element. */
+    private final int wanted;
+
+    boolean backwards;
+    long matchesMax = 1;
+    long comparedMax = Long.MAX_VALUE;
+    /** How many of the first matches are left out. */
+    long skippedMax;
+
+    /** The ranks of the matches, each as an i64. */
+    Members ranks = new Members();
+
+    private Items list = new Items();
+    private boolean hasElement;
+    private long compared;
+    private long skipped;
+
+    ListSearch(CollectionKeys keys, int wanted, boolean writes) {
+        super(keys, ValueType.LIST, 1, 1, writes ? 1 : 0);
+        this.wanted = wanted;
+    }
+
+    @Override
+    protected final void start(List<Items> retained) {
+        list = retained.getFirst();
+        hasElement = list.size() > 0 && list.seek(backwards ? list.size() - 1 : 0);
+        compared = 0;
+        skipped = 0;
+        ranks.close();
+    }
+
+    @Override
+    protected final boolean advance(Request request) {
+        long address = request.address(wanted);
+        int length = request.length(wanted);
+        for (int i = 0; i < ITEMS && hasElement; i++) {
+            if (list.isMember(address, length) && skipped++ >= skippedMax) {
+                long rank = request.access().scratch(Long.BYTES);
+                Memory.putLong(rank, list.rank());
+                ranks.add(rank, Long.BYTES);
+            }
+            hasElement = ranks.size() < matchesMax
+                    && ++compared < comparedMax
+                    && (backwards ? list.previous() : list.next());
+        }
+        return !hasElement;
+    }
+
+    final long size() {
+        return list.size();
+    }
+
+    @Override
+    public final void close() {
+        ranks.close();
+        super.close();
+    }
+
+    /** LPOS. */
+    static final class Positions extends ListSearch {
+        private boolean several;
+
+        Positions(CollectionKeys keys, Request request) {
+            super(keys, 2, false);
+            for (int i = 3; i < request.count(); i += 2) {
+                boolean more = i + 1 < request.count();
+                if (more && request.is(i, "RANK")) {
+                    rank(Arguments.signed(request, i + 1));
+                } else if (more && request.is(i, "COUNT")) {
+                    several = true;
+                    matchesMax = limit(request, i + 1, "COUNT");
+                } else if (more && request.is(i, "MAXLEN")) {
+                    comparedMax = limit(request, i + 1, "MAXLEN");
+                } else {
+                    throw Arguments.syntax();
+                }
+            }
+        }
+
+        private void rank(long rank) {
+            if (rank == 0) {
+                throw Arguments.error(
+                        "RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use"
+                                + " negative to start from the end of the list");
+            }
+            backwards = rank < 0;
+            skippedMax = Math.abs(rank) - 1;
+        }
+
+        private static long limit(Request request, int index, String option) {
+            long limit = Arguments.atLeast(request, index, 0, option + " can't be negative");
+            return limit == 0 ? Long.MAX_VALUE : limit;
+        }
+
+        @Override
+        protected void finish(Request request) {
+            if (several) {
+                request.reply().array(ranks.size());
+            } else if (ranks.size() == 0) {
+                request.reply().nullBulk();
+            }
+            Members replied = ranks;
+            ranks = new Members();
+            replied.stream(request, (reply, rank, _) -> reply.integer(Memory.getLong(rank)));
+        }
+    }
+
+    /** LREM. */
+    static final class Removal extends ListSearch {
+        Removal(CollectionKeys keys, Request request) {
+            super(keys, 3, true);
+            long count = request.integer(2);
+            backwards = count < 0;
+            matchesMax = count == 0 || count == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(count);
+        }
+
+        /** Neighbours are removed as one range. */
+        @Override
+        protected void finish(Request request) {
+            CollectionWriter writer = keys.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1));
+            long match = ranks.first();
+            for (int done = 0; done < ranks.size(); ) {
+                long first = Memory.getLong(match);
+                int run = 0;
+                do {
+                    match = Members.next(match);
+                    run++;
+                } while (done + run < ranks.size() && Math.abs(Memory.getLong(match) - first) == run);
+                writer.range(backwards ? first - run + 1 : first - done, run);
+                done += run;
+            }
+            if (ranks.size() > 0) {
+                write(request, KeyEvent.LREM, writer.end());
+            }
+            request.reply().integer(ranks.size());
+        }
+    }
+
+    /** LINSERT. */
+    static final class Insertion extends ListSearch {
+        private final boolean after;
+
+        Insertion(CollectionKeys keys, Request request) {
+            super(keys, 3, true);
+            after = Arguments.isFirstOf(request, 2, "AFTER", "BEFORE");
+        }
+
+        @Override
+        protected void finish(Request request) {
+            if (ranks.size() == 0) {
+                request.reply().integer(size() == 0 ? 0 : -1);
+                return;
+            }
+            keys.writer().insert(request.key(1), request.length(1), Memory.getLong(ranks.first()) + (after ? 1 : 0));
+            write(request, KeyEvent.LINSERT, keys.members(request, 4));
+            request.reply().integer(size() + 1);
+        }
+    }
+}

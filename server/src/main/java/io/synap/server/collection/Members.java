@@ -1,0 +1,189 @@
+package io.synap.server.collection;
+
+import io.synap.engine.memory.KeyHash;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.Memory;
+import io.synap.replication.files.NativeHeap;
+import java.security.SecureRandom;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The byte strings that a command has collected, in order and outside the heap. Confined to its owner, which must close it. All instances
+ * together have a limit.
+ */
+public final class Members implements AutoCloseable {
+    private static final long BYTES_MAX = 512L << 20;
+    private static final AtomicLong USED = new AtomicLong();
+    private static final long SEED = new SecureRandom().nextLong();
+    private static final int BYTES_MIN = 512;
+
+    /** Each member is an i32 length and the bytes. */
+    private long data;
+
+    private long capacity;
+    private long end;
+    private int size;
+    /** Open addressing. A slot has a member's hash in its upper half, and the position of its bytes in the lower one; 0 if it is free. */
+    private long table;
+
+    private int slots;
+
+    public int size() {
+        return size;
+    }
+
+    /** @throws SynapException LIMIT_REACHED */
+    public void add(long address, int length) {
+        long needed = end + Integer.BYTES + length;
+        if (needed > capacity) {
+            long grown = Math.max(needed, capacity + capacity / 2 + BYTES_MIN);
+            long larger = allocate(grown);
+            Memory.copy(data, larger, end);
+            free(data, capacity);
+            data = larger;
+            capacity = grown;
+        }
+        Memory.putInt(data + end, length);
+        Memory.copy(address, data + end + Integer.BYTES, length);
+        end = needed;
+        size++;
+    }
+
+    /** As {@link #add}, unless this method has added an equal one; returns whether it is added. */
+    public boolean addIfAbsent(long address, int length) {
+        if (size >= slots / 4 * 3) {
+            growTable();
+        }
+        int hash = (int) KeyHash.hash(address, length, SEED);
+        long slot = slot(hash, address, length);
+        if (Memory.getLong(slot) != 0) {
+            return false;
+        }
+        add(address, length);
+        Memory.putLong(slot, (long) hash << Integer.SIZE | (end - length));
+        return true;
+    }
+
+    /** Whether {@link #addIfAbsent} has added it. */
+    public boolean contains(long address, int length) {
+        return slots > 0 && Memory.getLong(slot((int) KeyHash.hash(address, length, SEED), address, length)) != 0;
+    }
+
+    /** The slot with the member, or the free one for it. The length -1 finds a free one. */
+    private long slot(int hash, long address, int length) {
+        for (int index = hash; ; index++) {
+            long slot = table + (long) Long.BYTES * (index & (slots - 1));
+            long held = Memory.getLong(slot);
+            long member = data + (int) held;
+            if (held == 0
+                    || ((int) (held >> Integer.SIZE) == hash
+                            && length >= 0
+                            && length(member) == length
+                            && Memory.same(member, address, length))) {
+                return slot;
+            }
+        }
+    }
+
+    private void growTable() {
+        long old = table;
+        long oldBytes = (long) Long.BYTES * slots;
+        long bytes = Math.max(BYTES_MIN, 2 * oldBytes);
+        table = allocate(bytes);
+        slots = (int) (bytes / Long.BYTES);
+        for (long at = old; at < old + oldBytes; at += Long.BYTES) {
+            long held = Memory.getLong(at);
+            if (held != 0) {
+                Memory.putLong(slot((int) (held >> Integer.SIZE), 0, -1), held);
+            }
+        }
+        free(old, oldBytes);
+    }
+
+    /** The address of the first member; valid until the next one is added. */
+    public long first() {
+        return data + Integer.BYTES;
+    }
+
+    public static int length(long member) {
+        return Memory.getInt(member - Integer.BYTES);
+    }
+
+    public static long next(long member) {
+        return member + length(member) + Integer.BYTES;
+    }
+
+    private static long allocate(long bytes) {
+        if (USED.addAndGet(bytes) > BYTES_MAX) {
+            USED.addAndGet(-bytes);
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "the results of running commands would take more than " + (BYTES_MAX >> 20) + " MiB");
+        }
+        return NativeHeap.allocate(bytes);
+    }
+
+    private static void free(long address, long bytes) {
+        if (bytes > 0) {
+            NativeHeap.free(address);
+            USED.addAndGet(-bytes);
+        }
+    }
+
+    /** Frees the memory, and leaves it empty. */
+    @Override
+    public void close() {
+        free(data, capacity);
+        free(table, (long) Long.BYTES * slots);
+        capacity = 0;
+        end = 0;
+        size = 0;
+        slots = 0;
+    }
+
+    /** Ends a reply with all members, and closes this. */
+    public void stream(Request request, Format format) {
+        Rest rest = new Rest(this, format);
+        if (end > Ranges.LOCKED_BYTES_MAX) {
+            request.stream(rest);
+        } else {
+            rest.writeAll(request.reply());
+        }
+    }
+
+    /** Writes a member to a reply. */
+    @FunctionalInterface
+    public interface Format {
+        void write(Replies reply, long address, int length);
+    }
+
+    private static final class Rest implements Elements {
+        private final Members members;
+        private final Format format;
+        private long member;
+        private int written;
+
+        Rest(Members members, Format format) {
+            this.members = members;
+            this.format = format;
+            this.member = members.first();
+        }
+
+        @Override
+        public boolean writeNext(Replies reply) {
+            if (written == members.size) {
+                return false;
+            }
+            format.write(reply, member, length(member));
+            member = next(member);
+            written++;
+            return true;
+        }
+
+        @Override
+        public void close() {
+            members.close();
+        }
+    }
+}

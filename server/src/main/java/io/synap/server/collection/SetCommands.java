@@ -1,0 +1,128 @@
+package io.synap.server.collection;
+
+import static io.synap.server.collection.CollectionKeys.find;
+import static io.synap.server.collection.CollectionKeys.locked;
+import static io.synap.server.collection.CollectionKeys.write;
+
+import io.synap.engine.collection.Items;
+import io.synap.protocol.operation.CollectionWriter;
+import io.synap.protocol.operation.ValueType;
+import io.synap.server.notify.KeyEvent;
+
+/** The commands on sets. Confined to one event loop. */
+final class SetCommands {
+    private static final ValueType SET = ValueType.SET;
+
+    private final CollectionKeys keys;
+
+    SetCommands(CollectionKeys keys) {
+        this.keys = keys;
+    }
+
+    void register(CollectionCommands.Table table) {
+        CollectionCommands.Handler pop = locked(1, this::pop);
+        table.add("SADD", this::add);
+        table.add("SREM", request -> keys.remove(request, SET, KeyEvent.SREM));
+        table.add("SMOVE", locked(2, this::move));
+        table.add("SPOP", request -> {
+            if (CollectionKeys.hasLogSpace(request)) {
+                pop.execute(request);
+            }
+        });
+        table.add(
+                "SCARD",
+                locked(1, request -> request.reply().integer(read(request).size())));
+        table.add("SISMEMBER", locked(1, request -> request.reply().integer(find(request, read(request), 2))));
+        table.add("SMISMEMBER", locked(1, this::areMembers));
+        table.add("SMEMBERS", locked(1, request -> all(request, read(request))));
+        table.add("SRANDMEMBER", locked(1, request -> RandomItems.execute(keys, request, SET, "", ItemFormat.MEMBER)));
+        table.add("SSCAN", locked(1, request -> ItemScan.execute(keys, request, SET, "", ItemFormat.MEMBER)));
+        for (SetCombination.Kind kind : SetCombination.Kind.values()) {
+            table.add(kind.name(), request -> request.run(new SetCombination(keys, kind, request.count() - 1, 0)));
+            table.add(kind + "STORE", request -> request.run(new SetCombination(keys, kind, request.count() - 1, 1)));
+        }
+        table.add("SINTERCARD", this::countCommon);
+    }
+
+    private Items read(Request request) {
+        return keys.read(request, 1, SET);
+    }
+
+    private void add(Request request) {
+        keys.writer().put(SET, request.key(1), request.length(1), 0);
+        request.reply()
+                .integer(write(request, KeyEvent.SADD, keys.members(request, 2)).number());
+    }
+
+    private void areMembers(Request request) {
+        Items set = read(request);
+        request.reply().array(request.count() - 2);
+        for (int i = 2; i < request.count(); i++) {
+            request.reply().integer(find(request, set, i));
+        }
+    }
+
+    private static void all(Request request, Items set) {
+        request.reply().set(Math.toIntExact(set.size()));
+        Ranges.replyAll(request, set, ItemFormat.MEMBER);
+    }
+
+    private void move(Request request) {
+        Items source = keys.open(request, 1, SET);
+        boolean found = find(request, source, 3);
+        if (source.size() > 0) {
+            keys.open(request, 2, SET);
+        }
+        if (found && !request.same(1, 2)) {
+            request.access().admitEntry(request.length(2) + (long) request.length(3), 0, 0);
+            keys.writer().remove(SET, request.key(1), request.length(1));
+            write(request, KeyEvent.SREM, keys.members(request, 3));
+            keys.writer().put(SET, request.key(2), request.length(2), 0);
+            write(request, KeyEvent.SADD, keys.members(request, 3));
+        }
+        request.reply().integer(found);
+    }
+
+    private void pop(Request request) {
+        if (request.count() > 3) {
+            throw Arguments.syntax();
+        }
+        boolean several = request.count() == 3;
+        long count = several ? Arguments.count(request, 2) : 1;
+        Items set = keys.open(request, 1, SET);
+        CollectionWriter writer = keys.writer();
+        if (several && count >= set.size()) {
+            all(request, set);
+            writer.replace(SET, request.key(1), request.length(1), 0, 0);
+        } else if (set.size() == 0) {
+            request.reply().nullBulk();
+            return;
+        } else {
+            if (several) {
+                request.reply().set((int) count);
+            }
+            writer.remove(SET, request.key(1), request.length(1));
+            Shuffle ranks = new Shuffle(set.size(), keys.random());
+            for (long i = 0; i < count && set.seek(ranks.next()); i++) {
+                ItemFormat.MEMBER.write(set, request.reply());
+                writer.member(set.member(), set.memberLength());
+            }
+        }
+        write(request, KeyEvent.SPOP, writer.end());
+    }
+
+    private void countCommon(Request request) {
+        long count = Arguments.numberOfKeys(request, 1);
+        if (count > request.count() - 2) {
+            throw Arguments.error("Number of keys can't be greater than number of args");
+        }
+        long limit = 0;
+        for (int i = 2 + (int) count; i < request.count(); i += 2) {
+            if (!request.is(i, "LIMIT") || i + 1 == request.count()) {
+                throw Arguments.syntax();
+            }
+            limit = Arguments.atLeast(request, i + 1, 0, "LIMIT can't be negative");
+        }
+        request.run(SetCombination.counting(keys, 1 + (int) count, limit == 0 ? Long.MAX_VALUE : limit));
+    }
+}

@@ -1,0 +1,67 @@
+package io.synap.server.resp;
+
+import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.resp.RespArguments;
+import io.synap.server.node.Access;
+import io.synap.server.node.Waiters;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** A command that waits for keys, with a copy of its arguments. Each attempt calls its handler again. Confined to one event loop. */
+final class BlockedPop implements BlockingCommand.Attempt {
+    private final RespConnection connection;
+    private final Command command;
+    private final RespArguments arguments;
+    private Waiters.@Nullable Waiter waiter;
+
+    private BlockedPop(Call call) {
+        connection = call.connection();
+        arguments = call.arguments().copy();
+        command = Objects.requireNonNull(call.loop().commands().find(arguments));
+    }
+
+    /** See {@link Call#block}. */
+    static void await(Call call, ValueType type, int firstKey, int lastKey, long timeoutMillis) {
+        List<byte[]> keys = IntStream.rangeClosed(firstKey, lastKey)
+                .mapToObj(call.arguments()::bytes)
+                .toList();
+        BlockedPop pop = new BlockedPop(call);
+        pop.waiter = BlockingCommand.awaitKeys(call, type == ValueType.SORTED_SET, keys, timeoutMillis, pop);
+    }
+
+    /**
+     * Whether a command has to wait, because blocked clients are taking the new elements of one of its keys. In Redis they get them
+     * before the next command is executed. A command waits once at most.
+     */
+    static boolean holds(RespConnection connection, Command command, RespArguments arguments) {
+        Access access = connection.loop().access();
+        ConnectionStops stops = connection.stops();
+        if (stops.takeYielded() || !access.waiters().isServing()) {
+            return false;
+        }
+        for (int key : CommandCommands.keys(command.spec().keys(), arguments, 0)) {
+            if (access.waiters().afterServing(access.database(), arguments.bytes(key), stops::resumeAfterWaiters)) {
+                stops.add(ConnectionStops.AWAITING_WAITERS);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public boolean answer(Reply reply, boolean last) {
+        if (last) {
+            reply.nullArray();
+            return true;
+        }
+        RespLoop loop = connection.loop();
+        loop.shared().control().checkAgain(command.spec(), connection.client());
+        long before = reply.bytes();
+        loop.call().begin(connection, arguments, command);
+        loop.call().waiter(waiter);
+        command.handler().execute(loop.call());
+        return reply.bytes() > before;
+    }
+}
