@@ -63,6 +63,7 @@ final class OperationNames {
         names[OperationType.COLLECTION] = "changed";
         names[OperationType.FLUSH] = "flushed";
         names[OperationType.ADVANCE] = "advanced";
+        names[OperationType.REMEMBER] = "reply_kept";
         names[OperationType.SKIP] = "numbers_skipped";
     }
 

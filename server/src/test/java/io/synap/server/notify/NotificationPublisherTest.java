@@ -31,7 +31,7 @@ class NotificationPublisherTest {
 
     private static Notification notice(KeyEvent event, String key, String letters, long position) {
         int bits = EventClasses.parse(letters).orElseThrow().bits();
-        Notification made = new Notification(event, Domain.KV, key.getBytes(StandardCharsets.US_ASCII), bits);
+        Notification made = new Notification(event, Domain.KV, 0, key.getBytes(StandardCharsets.US_ASCII), bits);
         made.position(position);
         return made;
     }

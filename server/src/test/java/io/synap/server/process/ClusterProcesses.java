@@ -43,6 +43,15 @@ final class ClusterProcesses implements AutoCloseable {
         this(folder, null, freePorts(), settings);
     }
 
+    /** @param before the start of the first command line of each member */
+    ClusterProcesses(Path folder, List<String> before) throws IOException {
+        this.folder = folder;
+        this.hosts = null;
+        this.ports = new CopyOnWriteArrayList<>(freePorts());
+        this.settings = List.of();
+        IntStream.range(0, COUNT).parallel().forEach(member -> start(member, before));
+    }
+
     /** @param ports where members agree, and where they copy each other's data */
     private ClusterProcesses(Path folder, @Nullable Hosts hosts, List<Integer> ports, String... settings) {
         this.folder = folder;

@@ -16,11 +16,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members of different versions and with different limits: this version, and one that understands the next feature level. */
+/** Members of different versions and with different limits: this version, and one that understands only the first feature level. */
 @LongClusterSuite
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterUpgradeTest {
-    private static final List<String> NEXT = List.of("env", "JAVA_TOOL_OPTIONS=-Dsynap.feature_level=2");
+    private static final List<String> EARLIER = List.of("env", "JAVA_TOOL_OPTIONS=-Dsynap.feature_level=1");
 
     @TempDir
     Path folder;
@@ -29,7 +29,7 @@ class ClusterUpgradeTest {
 
     @BeforeEach
     void start() throws IOException {
-        members = new ClusterProcesses(folder);
+        members = new ClusterProcesses(folder, EARLIER);
     }
 
     @AfterEach
@@ -39,7 +39,7 @@ class ClusterUpgradeTest {
 
     private void upgrade(int member) {
         members.get(member).stop();
-        members.start(member, NEXT);
+        members.start(member);
         String value = "upgraded " + member;
         members.write("upgraded", value);
         members.awaitOnAll("upgraded", value);
@@ -56,19 +56,22 @@ class ClusterUpgradeTest {
         upgrade(1);
         Eventually.until(() -> shows(0, "\"understands\":2") && shows(0, "\"understands\":1"));
         assertThat(members.status(0)).contains("\"feature_level\":1");
+        assertThat(members.call(0, "HSET", "h", "f", "v")).asString().contains("TRYAGAIN");
         upgrade(2);
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
             int member = i;
             Eventually.until(() -> shows(member, "\"feature_level\":2"));
         }
 
+        Eventually.until(() -> "1".equals(String.valueOf(members.call(0, "HSET", "h", "f", "v"))));
+
         // The level is part of the data. It arrives there after the others have it.
         Eventually.until(() -> Files.exists(members.data(2).resolve("FEATURE_LEVEL")));
         members.get(2).kill();
-        assertThatThrownBy(() -> members.start(2))
+        assertThatThrownBy(() -> members.start(2, EARLIER))
                 .hasMessageContaining("the data has feature level 2, and this version understands up to 1");
         // Neither can the earlier version join.
-        members.start(ClusterProcesses.COUNT);
+        members.start(ClusterProcesses.COUNT, EARLIER);
         assertThat(members.get(ClusterProcesses.COUNT).process().waitFor(60, TimeUnit.SECONDS))
                 .isTrue();
         assertThat(members.get(ClusterProcesses.COUNT).log()).contains("the cluster has feature level 2");
