@@ -63,6 +63,12 @@ public final class Items implements AutoCloseable {
         return type == ValueType.SORTED_SET ? "skiplist" : "hashtable";
     }
 
+    /** The number of items in the entry of a collection. */
+    public static long size(long entry, long now) {
+        Form form = Entry.has(entry, Entry.TREES) ? new Trees(null).open(entry) : new Packed().open(entry);
+        return form.count() - form.countExpired(now);
+    }
+
     /** Starts to read the entry of a collection in a locked shard. The entry 0 is an empty collection. */
     public Items open(Shard shard, long entry, long now) {
         return open(shard.pages(), entry, Math.max(now, shard.time()));

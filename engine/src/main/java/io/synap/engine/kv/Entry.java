@@ -121,6 +121,11 @@ public final class Entry {
         return (flags(entry) & LARGE) != 0;
     }
 
+    /** Whether it is a string that is not large. */
+    public static boolean isSmallString(long entry) {
+        return !has(entry, LARGE | TYPE_MASK);
+    }
+
     /** The address of the value; only if it is not large. */
     public static long value(long entry) {
         return key(entry) + keyLength(entry);

@@ -54,7 +54,7 @@ final class ValueRoutes {
     private void get(Exchange exchange) {
         readKey(exchange);
         boolean raw = wantsBytes(exchange);
-        if (!store.read(entry -> write(exchange, entry, raw))) {
+        if (!store.readString(entry -> write(exchange, entry, raw))) {
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }
     }

@@ -87,7 +87,7 @@ public final class KvCommands {
                 access.missed(address, length);
                 return false;
             }
-            reader.value(entry);
+            reader.value(requireString(entry));
             batch.clear();
             batch.add(OperationType.EXPIRE, withDeadline(deadline), address, length, 0, 0, deadline, 0);
             access.applyLocked(batch);
@@ -95,6 +95,14 @@ public final class KvCommands {
         } finally {
             access.unlock(shard);
         }
+    }
+
+    /** Returns the entry, or throws WRONG_TYPE if it is a collection. */
+    public static long requireString(long entry) {
+        if (!Entry.isString(entry)) {
+            throw new SynapException(ErrorCode.WRONG_TYPE);
+        }
+        return entry;
     }
 
     /** Removes the deadline of a key. */

@@ -208,7 +208,7 @@ final class FastPath {
                 access.missed(key, keyLength);
                 reply.nullBulk();
                 metrics.missed(GET_INDEX);
-            } else if (Entry.isLarge(entry)) {
+            } else if (!Entry.isSmallString(entry)) {
                 return NOT_FAST;
             } else {
                 reply.small(entry);

@@ -1,6 +1,7 @@
 package io.synap.server.resp;
 
 import io.synap.engine.kv.Entry;
+import io.synap.protocol.operation.ValueType;
 import io.synap.server.node.Access;
 import io.synap.server.security.Domain;
 import io.synap.server.security.Permission;
@@ -12,7 +13,7 @@ public final class KeyReader {
     /** Writes the value of a key. Returns false, and writes nothing, if the key does not exist. */
     static boolean value(Call call, int argument, Reply reply) {
         Access access = call.access();
-        long entry = access.openEntry(call.key(argument), call.length(argument));
+        long entry = access.openEntry(call.key(argument), call.length(argument), ValueType.STRING);
         try {
             if (entry == 0) {
                 access.missed(call.key(argument), call.length(argument));
@@ -56,7 +57,7 @@ public final class KeyReader {
         long entry = access.peekEntry(key, length);
         try {
             if (entry != 0) {
-                return "string";
+                return Entry.type(entry).text();
             }
             if (isRoom(call, key, length)) {
                 return "stream";
@@ -71,7 +72,7 @@ public final class KeyReader {
     /** The length of a key's value; -1 if the key does not exist. */
     static int valueLength(Call call, int argument) {
         Access access = call.access();
-        long entry = access.openEntry(call.key(argument), call.length(argument));
+        long entry = access.openEntry(call.key(argument), call.length(argument), ValueType.STRING);
         try {
             if (entry == 0) {
                 access.missed(call.key(argument), call.length(argument));

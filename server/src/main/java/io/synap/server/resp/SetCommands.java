@@ -101,7 +101,12 @@ final class SetCommands {
         NativeRange key = call.nameAt(1);
         call.access().readsOld();
         try {
-            if (!call.kv().delete(key, RETURN_OLD, 0, old.in(shard(call))).applied()) {
+            Outcome outcome = call.kv().delete(key, RETURN_OLD, 0, old.in(shard(call)));
+            if (call.rejected(outcome)) {
+                old.drop();
+                return;
+            }
+            if (!outcome.applied()) {
                 call.missed();
             }
         } catch (SynapException refused) {

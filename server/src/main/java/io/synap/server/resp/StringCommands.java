@@ -5,6 +5,7 @@ import io.synap.engine.kv.Entry;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.ValueType;
 import io.synap.server.kv.KvCommands;
 import io.synap.server.node.Access;
 
@@ -66,7 +67,7 @@ final class StringCommands {
         access.lock(shards);
         try {
             for (int i = 1; i <= keys; i++) {
-                replyLocked(call, i);
+                valueOrNull(call, i, access.findLocked(call.key(i), call.length(i)), call.reply());
             }
         } finally {
             access.unlock(shards);
@@ -80,8 +81,12 @@ final class StringCommands {
             if (call.isSliceOver(1)) {
                 return;
             }
-            if (!KeyReader.value(call, progress.next(), values)) {
-                values.nullBulk();
+            int argument = progress.next();
+            long entry = call.access().openEntry(call.key(argument), call.length(argument));
+            try {
+                valueOrNull(call, argument, entry, values);
+            } finally {
+                call.access().close();
             }
             progress.did(1);
         }
@@ -89,16 +94,17 @@ final class StringCommands {
         call.reply().append(values);
     }
 
-    private static void replyLocked(Call call, int argument) {
+    /** MGET answers null for a key of another type. */
+    private static void valueOrNull(Call call, int argument, long entry, Reply reply) {
         long key = call.key(argument);
         int length = call.length(argument);
-        long entry = call.access().findLocked(key, length);
         if (entry == 0) {
             call.access().missed(key, length);
-            call.reply().nullBulk();
+        }
+        if (entry == 0 || !Entry.isString(entry)) {
+            reply.nullBulk();
         } else {
-            int shard = Slots.shardOf(key, length);
-            call.reply().value(entry, call.loop().node().engine().shard(shard));
+            reply.value(entry, call.access().shard(Slots.shardOf(key, length)));
         }
     }
 
@@ -127,7 +133,7 @@ final class StringCommands {
         long start = call.integer(2);
         long end = call.integer(3);
         Access access = call.access();
-        long entry = access.openEntry(call.key(1), call.length(1));
+        long entry = access.openEntry(call.key(1), call.length(1), ValueType.STRING);
         try {
             if (entry == 0) {
                 access.missed(call.key(1), call.length(1));

@@ -1,6 +1,7 @@
 package io.synap.server.call.kv;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.engine.collection.Items;
 import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.EntryVisitor;
 import io.synap.protocol.Slots;
@@ -30,7 +31,7 @@ final class KvBatches {
     /** The keys that the client of the present command may set. */
     private AllowedNames allowed = AllowedNames.ALL;
 
-    /** Receives the entry of each key, 0 if the key is absent, under the shard's lock. */
+    /** Receives the entry of each key, 0 if the key is absent or a collection, under the shard's lock. */
     interface Reader {
         void read(ValueOutput out, long entry);
     }
@@ -67,7 +68,7 @@ final class KvBatches {
 
             @Override
             public boolean write(ValueOutput out) {
-                EntryVisitor visitor = entry -> reader.read(out, entry);
+                EntryVisitor visitor = entry -> reader.read(out, Entry.isString(entry) ? entry : 0);
                 int before = out.size();
                 int end = Math.min(keys.size(), next + READS_PER_TURN);
                 while (next < end && out.size() - before < READ_BYTES_PER_TURN) {
@@ -195,7 +196,14 @@ final class KvBatches {
         out.beginObject();
         ValueJson.key(out, Entry.key(entry), Entry.keyLength(entry));
         out.name("version").number(Entry.version(entry));
-        out.name("length").number(Entry.valueLength(entry));
+        out.name("length")
+                .number(
+                        Entry.isString(entry)
+                                ? Entry.valueLength(entry)
+                                : Items.size(entry, store.access().now()));
+        if (!Entry.isString(entry)) {
+            out.name("type").text(Entry.type(entry).text());
+        }
         long deadline = store.deadline(entry);
         if (deadline != 0) {
             out.name("expire_at_ms").number(deadline);

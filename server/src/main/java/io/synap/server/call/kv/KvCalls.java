@@ -95,7 +95,7 @@ final class KvCalls {
         LargeBody.Form form =
                 "bytes".equals(call.arguments().textOrNull("type")) ? LargeBody.Form.OCTETS : LargeBody.Form.TEXT;
         boolean versioned = call.arguments().flag("version");
-        boolean found = store.read(entry -> {
+        boolean found = store.readString(entry -> {
             if (Entry.isLarge(entry)) {
                 call.stream(versioned ? replies.retainDescribed(entry) : replies.retain(entry, form, KvReplies.BARE));
             } else if (versioned) {

@@ -171,7 +171,7 @@ public final class KvReplies {
      */
     @Nullable
     NativeText range(long start, long end, NativeText target) {
-        boolean found = store.read(entry -> {
+        boolean found = store.readString(entry -> {
             long length = Entry.valueLength(entry);
             long from = Math.max(0, start < 0 ? length + start : start);
             long to = Math.min(length - 1, end < 0 ? length + end : end);
@@ -196,7 +196,9 @@ public final class KvReplies {
     }
 
     String type() {
-        return exists() ? "string" : "none";
+        String[] type = {"none"};
+        store.peek(entry -> type[0] = Entry.type(entry).text());
+        return type[0];
     }
 
     void key(ValueOutput out, Bytes key) {

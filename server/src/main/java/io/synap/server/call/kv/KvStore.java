@@ -36,6 +36,8 @@ public final class KvStore {
     private final NativeText old = new NativeText();
     private boolean oldPresent;
     private final ValueSink keepOld = this::keepOld;
+    private boolean isString;
+    private final EntryVisitor noteType = entry -> isString = Entry.isString(entry);
     private final ValueSink noteOld = entry -> oldPresent = true;
 
     KvStore(KvCommands commands) {
@@ -127,7 +129,14 @@ public final class KvStore {
 
     /** As {@link #set}, for use with {@link #wasPresent}. */
     public Outcome setAndNote(SetOptions options) {
-        return options.returnsOld() ? set(options) : set(options, options.flags() | OperationFlags.RETURN_OLD, noteOld);
+        if (options.returnsOld()) {
+            return set(options);
+        }
+        // An operation that asks for the old value does not replace a collection.
+        boolean collection = inspect(noteType) && !isString;
+        Outcome outcome = set(options, options.flags() | (collection ? 0 : OperationFlags.RETURN_OLD), noteOld);
+        oldPresent |= collection;
+        return outcome;
     }
 
     private Outcome set(SetOptions options, int flags, ValueSink sink) {
@@ -231,6 +240,11 @@ public final class KvStore {
         return visit(access.openEntry(key.address(), key.length()), reader, true);
     }
 
+    /** As {@link #read}; throws WRONG_TYPE if the key is a collection. */
+    public boolean readString(EntryVisitor reader) {
+        return read(entry -> reader.entry(KvCommands.requireString(entry)));
+    }
+
     /** As {@link #read}, but does not count as a use of the value. */
     boolean peek(EntryVisitor reader) {
         return visit(access.peekEntry(key.address(), key.length()), reader, true);
@@ -265,12 +279,14 @@ public final class KvStore {
     /** The length of the value; 0 if the key is absent. */
     int valueLength() {
         int[] length = new int[1];
-        peek(entry -> length[0] = Entry.valueLength(entry));
+        peek(entry -> length[0] = Entry.valueLength(KvCommands.requireString(entry)));
         return length[0];
     }
 
     private void ensureRoomForCopy() {
-        ensureRoom(valueLength() + destination.length() + OVERHEAD_BYTES);
+        int[] length = new int[1];
+        peek(entry -> length[0] = Entry.valueLength(entry));
+        ensureRoom(length[0] + destination.length() + OVERHEAD_BYTES);
     }
 
     private void keepOld(long entry) {
