@@ -82,19 +82,21 @@ public final class RespArguments {
         return Memory.toArray(address(index), length(index));
     }
 
-    void begin() {
+    /** Removes all arguments. */
+    public void begin() {
         count = 0;
         if (ranges.length > KEPT_MAX) {
             ranges = new int[32];
         }
     }
 
-    void base(long start) {
+    /** Sets the address to which the offsets of {@link #add} are relative. */
+    public void base(long start) {
         base = start;
     }
 
     /** Adds a range; its offset is relative to the request's first byte. */
-    void add(long offset, int length) {
+    public void add(long offset, int length) {
         int at = count << 1;
         if (at == ranges.length) {
             ranges = Arrays.copyOf(ranges, ranges.length * 2);

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 
 /** The commands about connections and the server itself, part of {@link CommandCatalogue}. */
 final class ServerCatalogue {
-    static final List<CommandSpec> ALL = Stream.of(connection(), server(), persistence(), cluster(), routes())
+    static final List<CommandSpec> ALL = Stream.of(
+                    connection(), transaction(), server(), persistence(), cluster(), routes())
             .flatMap(List::stream)
             .toList();
 
@@ -42,6 +43,25 @@ final class ServerCatalogue {
                 connection("READONLY", 1, "Lets a member of a cluster answer reads itself.", LOADING, STALE, FAST),
                 connection("READWRITE", 1, "Ends READONLY.", LOADING, STALE, FAST),
                 connection("ASKING", 1, "Accepted; no slots are on their way to another server.", FAST));
+    }
+
+    /** The commands within a transaction count in the quota, and a refused MULTI would let them run on their own. */
+    private static List<CommandSpec> transaction() {
+        return List.of(
+                connection("MULTI", 1, "Begins a transaction.", NOSCRIPT, LOADING, STALE, FAST)
+                        .counts(RequestClass.FREE),
+                connection("EXEC", 1, "Executes a transaction.", NOSCRIPT, LOADING, STALE)
+                        .counts(RequestClass.FREE),
+                connection("DISCARD", 1, "Drops a transaction.", NOSCRIPT, LOADING, STALE, FAST)
+                        .counts(RequestClass.FREE),
+                connection("UNWATCH", 1, "Ends the watch of all keys.", NOSCRIPT, LOADING, STALE, FAST),
+                CommandSpec.other(
+                                Family.KEY,
+                                Permission.READ,
+                                "key.watch_for_exec",
+                                "Lets EXEC fail if one of the keys changes.")
+                        .redis("WATCH", -2, KeySpec.ALL, NOSCRIPT, FAST)
+                        .unnamed());
     }
 
     private static List<CommandSpec> server() {

@@ -31,6 +31,9 @@ public enum Limit {
     LOG_BUFFER("persistence.ring_bytes"),
     /** Requests that wait for messages or events. */
     WAITING_REQUESTS("waiting_requests"),
+    WATCHED_KEYS("watched_keys"),
+    /** The names for CLIENT TRACKING. */
+    TRACKED_KEYS("tracked_keys"),
     /** Commands of log analysis that run or wait for a thread. */
     LOG_REQUESTS("log_requests"),
     LOG_UPLOADS("logs.uploads_max"),

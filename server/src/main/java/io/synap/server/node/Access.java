@@ -192,7 +192,7 @@ public final class Access extends ShardHolder {
                 return outcome;
             }
             long proposed = expired.propose(itemsMax, shard.databases().dueFirst());
-            notices.apply(shard, proposed, now, outcome, log == null ? ValueSink.NONE : expired);
+            notices.apply(shard, proposed, now, outcome, expired);
             append(shard, expired.applied(itemsMax, outcome.number()));
         } catch (Throwable fault) {
             throw node.fault(fault);
@@ -204,6 +204,9 @@ public final class Access extends ShardHolder {
 
     private void append(Shard shard, long operation) {
         int index = shard.index();
+        if (outcome.applied()) {
+            node.keyChanges().applied(index, operation);
+        }
         if (log != null) {
             if (outcome.applied()) {
                 int length = EncodedOperation.length(operation);
@@ -357,6 +360,7 @@ public final class Access extends ShardHolder {
         notices.apply(shard, operation, now, outcome, sink);
         if (outcome.applied()) {
             unit.add(shard, operation, stays || log == null);
+            node.keyChanges().applied(shard.index(), operation);
         } else if (outcome.recalled()) {
             progress.wroteBefore(shard.index());
         }

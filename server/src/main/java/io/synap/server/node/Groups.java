@@ -155,7 +155,7 @@ public final class Groups {
     }
 
     /** The shards that this node serves; bit i is shard i. */
-    long served() {
+    public long served() {
         return ~elsewhere.get();
     }
 

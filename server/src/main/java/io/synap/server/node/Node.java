@@ -48,6 +48,7 @@ public final class Node {
     private final Engine engine;
     private final Groups groups;
     private final LongHolds holds;
+    private final KeyChanges keyChanges = new KeyChanges();
     private final UnitLocks replaying;
     private final @Nullable Journal log;
     private final boolean repliesAwaitSync;
@@ -153,6 +154,7 @@ public final class Node {
             // The operation is in the writer's memory, which is released when the writer is unreachable.
             Reference.reachabilityFence(writer);
         }
+        keyChanges.allChanged();
         servingListeners.forEach(each -> each.action().run());
     }
 
@@ -179,6 +181,9 @@ public final class Node {
         replaying.take(set, false, true);
         try {
             replayed.replay(record, shard -> shards[shard]);
+            for (int i = 0; i < record.count(); i++) {
+                keyChanges.applied(record.shard(i), record.operation(i));
+            }
             long position = Objects.requireNonNull(log).appendReplayed(record);
             replayed.commit(repliesAwaitSync ? position : 0);
             for (long rest = set; rest != 0; rest &= rest - 1) {
@@ -233,6 +238,10 @@ public final class Node {
         replicas = all;
     }
 
+    public KeyChanges keyChanges() {
+        return keyChanges;
+    }
+
     public LongHolds holds() {
         return holds;
     }
@@ -260,7 +269,7 @@ public final class Node {
 
     private boolean hasReady(int index, byte[] queue) {
         Shard shard = shards[index];
-        shard.lock();
+        shard.locking().visit();
         try {
             return shard.queues().hasReady(queue);
         } finally {

@@ -3,6 +3,9 @@ package io.synap.server.node;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.log.Journal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The units of an {@link Access}: several reads and writes that others see as one. Confined to the thread that uses it. */
@@ -58,18 +61,35 @@ public abstract sealed class ShardHolder extends ShardReader permits Access {
         if (--unit.depth > 0) {
             return;
         }
+        long safe;
         try {
             if (log != null && unit.written != 0) {
                 long position = log.append(unit.record);
                 space.appended(unit.record.bytes());
                 progress.wroteAll(unit.written, position);
             }
-            notices.commit(progress.observeAll(unit.locks.held()));
+            safe = progress.observeAll(unit.locks.held());
+            notices.commit(safe);
         } catch (Throwable fault) {
             throw node.fault(fault);
         } finally {
             unit.end();
         }
+        List<LongConsumer> actions = unit.actions;
+        if (!actions.isEmpty()) {
+            unit.actions = new ArrayList<>();
+            actions.forEach(action -> action.accept(safe));
+        }
+    }
+
+    /** Runs an action after the unit, with the log position that must be synced before anybody may learn of the unit; 0 for none. */
+    public void afterCommit(LongConsumer action) {
+        unit.actions.add(action);
+    }
+
+    /** The number of operations that the unit has applied. */
+    public int unitOperations() {
+        return unit.record.count();
     }
 
     /** Whether the unit has changed something. */

@@ -212,6 +212,11 @@ public abstract sealed class ShardReader permits ShardHolder {
         refused = 0;
     }
 
+    /** Whether the present command has changed something, so that it must not be executed again. */
+    public boolean hasChanged() {
+        return hasChanged;
+    }
+
     /** Treats shards as moving until the next call, because earlier requests of the client for them are in another group. */
     public void bar(long shards) {
         barred = shards;

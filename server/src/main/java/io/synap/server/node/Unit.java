@@ -11,6 +11,7 @@ import io.synap.replication.log.RecordBuilder;
 import io.synap.server.notify.NotificationRecorder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 
 /**
  * The locks and the record of what an access executes between {@link ShardHolder#begin} and {@link ShardHolder#commit}. Confined to one thread
@@ -18,9 +19,9 @@ import java.util.List;
  */
 public final class Unit {
     /** A unit that has logged this much begins no further command. */
-    static final long BYTES_MAX = 128L << 20;
+    public static final long BYTES_MAX = 128L << 20;
 
-    static final int OPERATIONS_MAX = 500_000;
+    public static final int OPERATIONS_MAX = 500_000;
 
     /** A command that has begun can go on until these limits. They leave space below the largest record of the log. */
     private static final long RECORD_BYTES_MAX = 1000L << 20;
@@ -43,6 +44,9 @@ public final class Unit {
 
     /** The memory that was admitted although it was not free. */
     long overdraft;
+
+    /** See {@link ShardHolder#afterCommit}. */
+    List<LongConsumer> actions = new ArrayList<>();
 
     private final NativeBuffer kept = new NativeBuffer(KEPT_BYTES);
     private final List<Long> chunks = new ArrayList<>();

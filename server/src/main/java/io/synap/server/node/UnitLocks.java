@@ -99,6 +99,7 @@ final class UnitLocks {
         for (long rest = held; rest != 0; rest &= rest - 1) {
             lock(Long.numberOfTrailingZeros(rest)).pause(longSinceNanos);
         }
+        node.holds().shards.accumulateAndGet(held, (all, own) -> all | own);
         if (before == ShardLock.EXPANDING) {
             token.unlock();
         }
@@ -111,6 +112,9 @@ final class UnitLocks {
     }
 
     void release() {
+        if (kind == ShardLock.LONG) {
+            node.holds().shards.accumulateAndGet(held, (all, own) -> all & ~own);
+        }
         for (long rest = held; rest != 0; rest &= rest - 1) {
             lock(Long.numberOfTrailingZeros(rest)).release();
         }

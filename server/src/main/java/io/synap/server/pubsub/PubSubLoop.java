@@ -216,7 +216,25 @@ public final class PubSubLoop {
         if (!route.hasSubscribers() && !hub.hasOtherGroups()) {
             return 0;
         }
+        return send(Delivery.of(message, route));
+    }
+
+    /** A message whose receivers are known, and that is sent later. */
+    public record Prepared(int receivers, Runnable send) {}
+
+    /** As {@link #publish(long, int, long, int, boolean)}, in two steps. */
+    public Prepared prepare(long channel, int channelLength, long payload, int payloadLength, boolean sharded) {
+        hub.checkChannel(channelLength);
+        hub.checkPayload(payloadLength);
+        int place = find(channel, channelLength, sharded);
+        published(place);
+        Route route = routeAt(place);
+        Message message = hub.message(route.channel(), Memory.toArray(payload, payloadLength), Collections.emptyMap());
         Delivery delivery = Delivery.of(message, route);
+        return new Prepared(delivery.receivers(), () -> send(delivery));
+    }
+
+    private int send(Delivery delivery) {
         hub.forward(delivery);
         for (PubSubLoop each : hub.loops()) {
             if (!delivery.isFor(each)) {

@@ -51,7 +51,7 @@ final class BlockingCommand {
         if (attempt.answer(call.reply(), false)) {
             return;
         }
-        if (!call.hasConnection()) {
+        if (!call.hasConnection() || call.isAtomic()) {
             answerLast(attempt, call.reply());
             return;
         }

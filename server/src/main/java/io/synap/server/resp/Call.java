@@ -84,13 +84,27 @@ final class Call implements Request {
         arguments = commandArguments;
         name = commandName;
         postponed = false;
-        progress = from.progress();
         atomic = access().isInUnit();
         waiter = null;
+        progress = atomic ? null : from.progress();
         missed = false;
         named = 0;
         from.client().executing(commandName);
         access().select(from.client().database());
+    }
+
+    /** A call for the commands within this one. */
+    Call nested() {
+        return new Call(loop, reply, kv, receiver);
+    }
+
+    /** Calls the handler of the command that has begun. */
+    void execute(Command command) {
+        Tracking tracking = caller().client().tracking();
+        if (tracking != null) {
+            tracking.beforeCommand(this, command);
+        }
+        command.handler().execute(this);
     }
 
     RespLoop loop() {
@@ -321,7 +335,7 @@ final class Call implements Request {
      */
     @Override
     public boolean isSliceOver(int steps) {
-        postponed = progress().isSliceOver(steps);
+        postponed = !atomic && progress().isSliceOver(steps);
         if (postponed) {
             caller().awaitTurn();
         }

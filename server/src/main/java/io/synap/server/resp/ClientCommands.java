@@ -1,6 +1,7 @@
 package io.synap.server.resp;
 
 import io.synap.server.node.ClientRegistry;
+import io.synap.server.node.KeyWatch;
 import io.synap.server.resp.ClientState.ReplyMode;
 import io.synap.server.security.Domain;
 import io.synap.server.security.Permission;
@@ -42,13 +43,7 @@ final class ClientCommands {
         client.add("NO-EVICT", 3, "Accepted; connections are not evicted.", ClientCommands::onOrOff);
         client.add("NO-TOUCH", 3, "Accepted; it has no effect.", ClientCommands::onOrOff);
         client.add("REPLY", 3, "Turn replies on or off.", ClientCommands::reply);
-        client.add("TRACKING", -3, "Only OFF is supported.", ClientCommands::tracking);
-        client.add("TRACKINGINFO", 2, "Report on tracking.", ClientCommands::trackingInfo);
-        client.add(
-                "GETREDIR",
-                2,
-                "Return the connection that receives invalidations.",
-                call -> call.reply().integer(-1));
+        TrackingCommands.register(client);
         client.add("UNBLOCK", -3, "Unblock a waiting connection.", forAdmins(this::unblock));
         client.add("PAUSE", -3, "Pause all commands, or only those that write.", forAdmins(this::pause));
         client.add("UNPAUSE", 2, "End the pause.", forAdmins(this::unpause));
@@ -121,27 +116,6 @@ final class ClientCommands {
         }
     }
 
-    private static void tracking(Call call) {
-        if (call.is(2, "ON")) {
-            throw Call.error("Client tracking is not supported");
-        }
-        if (!call.is(2, "OFF")) {
-            throw Call.syntax();
-        }
-        call.reply().ok();
-    }
-
-    private static void trackingInfo(Call call) {
-        Reply reply = call.reply();
-        reply.map(3);
-        reply.bulk("flags");
-        reply.set(1);
-        reply.bulk("off");
-        reply.field("redirect", -1);
-        reply.bulk("prefixes");
-        reply.array(0);
-    }
-
     private void unblock(Call call) {
         if (call.count() > 4) {
             throw Subcommands.wrongArguments(call, "CLIENT");
@@ -165,6 +139,10 @@ final class ClientCommands {
         long now = call.access().now();
         shared.pause(new Pause(now + call.timeoutMillis(2), all), now);
         call.loop().pauses().look();
+        if (call.isAtomic()) {
+            call.reply().ok();
+            return;
+        }
         Suspension waiting = call.connection().suspend();
         // Batches of other event loops may have started before the pause. The reply is sent when they have ended.
         shared.onceBatchesEnd(() -> waiting.completeFromAnywhere(Reply::ok));
@@ -232,6 +210,7 @@ final class ClientCommands {
 
     private static String describe(RespConnection connection, long now) {
         ClientState client = connection.client();
+        Transaction transaction = client.transaction();
         return "id=" + client.id()
                 + " addr=" + client.address()
                 + " laddr=" + client.localAddress()
@@ -242,11 +221,13 @@ final class ClientCommands {
                 + " db=" + client.database() + " sub=" + client.channels()
                 + " psub=" + client.patterns()
                 + " ssub=" + client.shardChannels()
-                + " multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0"
+                + " multi=" + (transaction == null ? -1 : transaction.count())
+                + " qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=" + client.queuedBytes()
                 + " rbs=0 rbp=0 obl=0 oll=0 omem=" + connection.buffers().bytes() + " tot-mem="
                 + connection.buffers().bytes()
                 + " events=r cmd=" + client.lastCommand()
-                + " user=" + SEPARATORS.matcher(client.user()).replaceAll("_") + " redir=-1 resp="
+                + " user=" + SEPARATORS.matcher(client.user()).replaceAll("_") + " redir="
+                + TrackingCommands.redirect(client) + " resp="
                 + (client.isResp3() ? 3 : 2)
                 + " lib-name=" + client.libraryName()
                 + " lib-ver=" + client.libraryVersion()
@@ -260,7 +241,13 @@ final class ClientCommands {
     }
 
     private static String flags(RespConnection connection) {
-        String flags = (connection.client().isSubscriber() ? "P" : "") + (isWaiting(connection) ? "b" : "");
+        ClientState client = connection.client();
+        KeyWatch watch = client.watch();
+        String flags = (client.isSubscriber() ? "P" : "")
+                + (client.transaction() != null ? "x" : "")
+                + (isWaiting(connection) ? "b" : "")
+                + TrackingCommands.flags(client)
+                + (watch != null && watch.isTouched() ? "d" : "");
         return flags.isEmpty() ? "N" : flags;
     }
 

@@ -1,9 +1,11 @@
 package io.synap.server.resp;
 
 import io.synap.server.command.AccessControl;
+import io.synap.server.node.KeyWatch;
 import io.synap.server.security.ConnectedClient;
 import io.synap.server.security.Identity;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** What is known about a client. Written by its connection's event loop; other threads may see earlier values. */
 final class ClientState implements AccessControl.Client {
@@ -32,6 +34,12 @@ final class ClientState implements AccessControl.Client {
     private int channels;
     private int patterns;
     private int shardChannels;
+    private boolean passedOn;
+    private @Nullable Transaction transaction;
+    private @Nullable KeyWatch watch;
+    private @Nullable Tracking tracking;
+    /** Made by the first thread that has a message. */
+    private volatile @Nullable Invalidations invalidations;
 
     /** Whether replies are sent. */
     enum ReplyMode {
@@ -227,6 +235,7 @@ final class ClientState implements AccessControl.Client {
 
     /** A member of a cluster passes on the connection of a client with this address. */
     void passedOn(String ofClient) {
+        passedOn = true;
         address = ofClient;
         who.host(host(ofClient));
     }
@@ -256,7 +265,7 @@ final class ClientState implements AccessControl.Client {
 
     /** Whether the client's state has no effect on the execution of commands. */
     boolean isPlain() {
-        return replyMode == ReplyMode.ON && !isSubscriberMode();
+        return replyMode == ReplyMode.ON && !isSubscriberMode() && transaction == null && tracking == null;
     }
 
     /** Whether to drop the reply to the current command. Must be called once for each command. */
@@ -274,11 +283,105 @@ final class ClientState implements AccessControl.Client {
 
     /** Restores the state of a new connection. */
     void reset() {
+        endTransaction();
+        endTracking();
         name = "";
         resp3 = false;
         database = 0;
         replyMode = ReplyMode.ON;
         login = List.of();
         acceptsOlderData = false;
+    }
+
+    boolean isPassedOn() {
+        return passedOn;
+    }
+
+    /** Whether it has state that would be lost if its connection were passed on. */
+    boolean isBoundHere() {
+        return transaction != null || watch != null || tracking != null;
+    }
+
+    /** The commands since MULTI; null without one. */
+    @Nullable
+    Transaction transaction() {
+        return transaction;
+    }
+
+    void transaction(Transaction begun) {
+        transaction = begun;
+    }
+
+    long queuedBytes() {
+        Transaction present = transaction;
+        return present == null ? 0 : present.capacity();
+    }
+
+    /** Also ends the watch. */
+    void endTransaction() {
+        if (transaction != null) {
+            transaction.release();
+            transaction = null;
+        }
+        unwatch();
+    }
+
+    @Nullable
+    KeyWatch watch() {
+        return watch;
+    }
+
+    void watch(KeyWatch begun) {
+        watch = begun;
+    }
+
+    void unwatch() {
+        if (watch != null) {
+            watch.close();
+            watch = null;
+        }
+    }
+
+    @Nullable
+    Tracking tracking() {
+        return tracking;
+    }
+
+    void tracking(Tracking begun) {
+        tracking = begun;
+    }
+
+    void endTracking() {
+        if (tracking != null) {
+            tracking.end();
+            tracking = null;
+        }
+    }
+
+    /** Thread-safe. */
+    synchronized Invalidations invalidations(RespConnection own) {
+        Invalidations present = invalidations;
+        if (present == null) {
+            present = new Invalidations(own);
+            invalidations = present;
+        }
+        return present;
+    }
+
+    void appendInvalidations(Reply reply) {
+        Invalidations present = invalidations;
+        if (present != null) {
+            present.writeTo(reply);
+        }
+    }
+
+    /** Its connection is closed. */
+    void release() {
+        endTransaction();
+        endTracking();
+        Invalidations present = invalidations;
+        if (present != null) {
+            present.clear();
+        }
     }
 }

@@ -10,6 +10,8 @@ import io.synap.server.node.Access;
 import io.synap.server.node.Leadership;
 import io.synap.server.node.Node;
 import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.ShardBusyException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,7 +64,7 @@ final class CommandDispatcher {
             }
             call.begin(connection, arguments, command);
             if (isForLeader(connection, command, arguments)) {
-                connection.passOn(isRedirected(connection, command));
+                passOn(connection, command);
                 return false;
             }
             check(connection, command, arguments);
@@ -83,35 +85,86 @@ final class CommandDispatcher {
                 connection.abort();
                 return false;
             }
-            reply.error(error);
+            refuse(connection.client(), command, error);
         } catch (BufferLimitException limit) {
             endProgress(connection);
             throw limit;
         } catch (RuntimeException fault) {
             LOG.error("connection {}: a command failed", connection.client().id(), fault);
             reply.rewind();
-            reply.error(ErrorCode.INTERNAL);
+            refuse(connection.client(), command, new SynapException(ErrorCode.INTERNAL));
         }
+        end(connection, command, arguments, reply.errors() != errors);
+        return true;
+    }
+
+    private void end(RespConnection connection, @Nullable Command command, RespArguments arguments, boolean failed) {
         endProgress(connection);
+        ClientState client = connection.client();
         if (command == null) {
             metrics.invalid();
-        } else {
-            call.count(command, reply.errors() != errors);
+        } else if (failed || !TransactionCommands.isQueued(client, command)) {
+            call.count(command, failed);
             if (command.accepts(arguments.count())) {
                 slow.endCommand(connection, command, arguments);
             }
         }
+        Tracking tracking = client.tracking();
+        if (tracking != null && client.transaction() == null) {
+            tracking.endCommand();
+        }
         if (!connection.stops().has(ConnectionStops.SUSPENDED)) {
             endReply(connection);
         }
-        return true;
+    }
+
+    /** Replies with an error. A transaction fails if one of its commands is refused. */
+    private void refuse(ClientState client, @Nullable Command command, SynapException error) {
+        Transaction transaction = client.transaction();
+        if (command != null && TransactionCommands.isExec(command)) {
+            TransactionCommands.abort(client, reply, error);
+            return;
+        }
+        if (transaction != null) {
+            transaction.fail();
+        }
+        reply.error(error);
+    }
+
+    private static void passOn(RespConnection connection, Command command) {
+        boolean redirected = isRedirected(connection, command);
+        if (!redirected && connection.client().isBoundHere()) {
+            connection.abort();
+        } else {
+            connection.passOn(redirected);
+        }
     }
 
     /** Calls the handler; false if it has to be called again. */
     private boolean complete(RespConnection connection, Command command, RespArguments arguments) {
+        Transaction transaction = connection.client().transaction();
         try {
             access.beginCommand();
-            command.handler().execute(call);
+            if (transaction != null && TransactionCommands.isQueued(connection.client(), command)) {
+                transaction.add(call, command);
+                reply.simple("QUEUED");
+                return true;
+            }
+            if (node.holds().isAnyHeld()) {
+                // Before the command has changed any of its keys.
+                node.holds().ensureFree(ShardRedirects.shardsOf(command.spec().keys(), arguments));
+            }
+            call.execute(command);
+        } catch (ShardBusyException busy) {
+            if (busy.isOverdue() || (access.hasChanged() && !call.hasProgress())) {
+                throw busy;
+            }
+            reply.rewind();
+            if (call.hasProgress()) {
+                connection.input().postpone(call.progress());
+            }
+            connection.stops().awaitScript();
+            return false;
         } catch (ShardAwayException away) {
             shards.ensureWaits(command.spec().keys(), arguments, call.hasProgress(), away);
             reply.rewind();
@@ -140,6 +193,10 @@ final class CommandDispatcher {
             return false;
         }
         if (connection.takeLeaderMissing()) {
+            if (command.lowerName().equals("multi")) {
+                // Otherwise the commands that follow could be executed on their own.
+                return false;
+            }
             throw new SynapException(ErrorCode.NO_LEADER);
         }
         Leadership leadership = node.leadership();
@@ -151,7 +208,9 @@ final class CommandDispatcher {
 
     /** Whether the client finds the leader itself. As in Redis Cluster, channels belong to no slot. */
     private static boolean isRedirected(RespConnection connection, Command command) {
-        return connection.client().knowsSlots() && !command.spec().has(CommandFlag.PUBSUB);
+        return connection.client().knowsSlots()
+                && (!command.spec().has(CommandFlag.PUBSUB)
+                        || connection.client().isBoundHere());
     }
 
     /**
@@ -165,6 +224,9 @@ final class CommandDispatcher {
     }
 
     private boolean needsLeader(ClientState client, Command command, RespArguments arguments) {
+        if (command.lowerName().equals("multi") || TrackingCommands.turnsOn(command, arguments)) {
+            return !client.knowsSlots() && LeaderCommands.passesOn(node, client);
+        }
         return AclCommands.isAboutUsers(command, arguments)
                 ? LeaderCommands.passesOn(node, client)
                 : LeaderCommands.isForLeader(node, command.spec(), client);
@@ -176,7 +238,7 @@ final class CommandDispatcher {
             throw call.arity();
         }
         ClientState client = connection.client();
-        if (connection.input().progress() == null) {
+        if (!connection.stops().takeRepeated() && connection.input().progress() == null) {
             control.check(command.spec(), client);
         } else {
             control.checkAgain(command.spec(), client);

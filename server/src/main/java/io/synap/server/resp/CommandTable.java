@@ -40,6 +40,7 @@ final class CommandTable {
         new QueueReceiveCommand().register(table);
         new QueueSettleCommands().register(table);
         new DeadLetterCommands().register(table);
+        TransactionCommands.register(table);
         new ConnectionCommands().register(table);
         new LoginCommands(shared.control().authenticator()).register(table);
         new AclCommands(shared.admin().accounts()).register(table);

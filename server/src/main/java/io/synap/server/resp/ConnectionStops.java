@@ -2,6 +2,7 @@ package io.synap.server.resp;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.server.node.Leadership;
+import io.synap.server.node.ShardBusyException;
 import io.synap.server.socket.TimeSlices;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,7 @@ final class ConnectionStops {
     /** The next command is for the leader of the cluster. */
     static final int AWAITING_LEADER = 1 << 6;
 
-    /** The shard of the next command moves to another group. */
+    /** The shard of the next command moves to another group, or a script holds it. */
     static final int AWAITING_SHARD = 1 << 7;
 
     /** The suspended command is a login. */
@@ -35,6 +36,7 @@ final class ConnectionStops {
     private final EventExecutor eventLoop;
     private int reasons;
     private boolean yielded;
+    private boolean repeated;
     private volatile @Nullable Suspension suspension;
 
     ConnectionStops(RespConnection connection, EventExecutor eventLoop) {
@@ -76,6 +78,20 @@ final class ConnectionStops {
         var _ = eventLoop.schedule(() -> resumeAfter(AWAITING_SHARD), Leadership.LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
+    /** A script holds a shard of the next command, which has passed access control. */
+    void awaitScript() {
+        add(AWAITING_SHARD);
+        repeated = true;
+        ShardBusyException.retry(eventLoop, () -> resumeAfter(AWAITING_SHARD));
+    }
+
+    /** Whether the command is executed again after {@link #awaitScript}. */
+    boolean takeRepeated() {
+        boolean was = repeated;
+        repeated = false;
+        return was;
+    }
+
     void awaitTurn() {
         add(AWAITING_TURN);
         TimeSlices.next(eventLoop, () -> resumeAfter(AWAITING_TURN));
@@ -98,6 +114,9 @@ final class ConnectionStops {
 
     /** Stops until the current command is answered. */
     Suspension suspend() {
+        if (connection.loop().access().isInUnit()) {
+            throw Transaction.notAllowed();
+        }
         Suspension started = new Suspension(connection, eventLoop);
         suspension = started;
         add(SUSPENDED);

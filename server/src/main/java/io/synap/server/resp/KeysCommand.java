@@ -2,9 +2,12 @@ package io.synap.server.resp;
 
 import io.synap.protocol.resp.Glob;
 import io.synap.server.node.Access;
+import io.synap.server.node.ShardBusyException;
 import io.synap.server.resp.KeyspaceCommands.KeyCollector;
 import io.synap.server.socket.TimeSlices;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * KEYS, executed in slices so that other commands can run in between. The client gets one reply at the end. Confined to one
@@ -19,7 +22,7 @@ final class KeysCommand {
     private final Caller connection;
     private final Reply gathered;
     private final KeyCollector collector;
-    private final Suspension suspension;
+    private @Nullable Suspension suspension;
     private final List<byte[]> arguments;
     private long nanos;
     private long cursor;
@@ -30,7 +33,6 @@ final class KeysCommand {
         this.loop = call.loop();
         this.connection = call.caller();
         this.gathered = loop.newReply(call.reply().isResp3());
-        this.suspension = connection.suspend();
         this.arguments = SlowLog.cut(call.arguments());
         this.collector = new KeyCollector(
                 gathered, call.allowed(), new Glob(call.arguments().bytes(1)), false);
@@ -38,7 +40,19 @@ final class KeysCommand {
 
     static void execute(Call call) {
         KeysCommand keys = new KeysCommand(call);
-        keys.loop.eventLoop().execute(keys::slice);
+        if (!call.isAtomic()) {
+            keys.suspension = keys.connection.suspend();
+            keys.loop.eventLoop().execute(keys::slice);
+            return;
+        }
+        try {
+            do {
+                keys.cursor = call.access().scan(keys.cursor, STEP_KEYS, keys.collector);
+            } while (keys.cursor != 0);
+            keys.write(call.reply());
+        } finally {
+            keys.gathered.discard();
+        }
     }
 
     private void slice() {
@@ -50,6 +64,15 @@ final class KeysCommand {
         try {
             visit(began + TimeSlices.SLICE_NANOS);
             connection.gathered(cursor == 0 ? 0 : gathered.bytes());
+        } catch (ShardBusyException busy) {
+            if (busy.isOverdue()) {
+                gathered.discard();
+                Objects.requireNonNull(suspension).complete(0, reply -> reply.error(busy));
+            } else {
+                awaited = Math.max(awaited, loop.access().takeAwaited());
+                ShardBusyException.retry(loop.eventLoop(), this::slice);
+            }
+            return;
         } catch (Throwable fault) {
             gathered.discard();
             connection.failed(fault);
@@ -61,10 +84,12 @@ final class KeysCommand {
             return;
         }
         loop.slow().ended(connection, nanos, arguments);
-        suspension.complete(awaited, reply -> {
-            reply.array(collector.taken());
-            reply.append(gathered);
-        });
+        Objects.requireNonNull(suspension).complete(awaited, this::write);
+    }
+
+    private void write(Reply reply) {
+        reply.array(collector.taken());
+        reply.append(gathered);
     }
 
     private void visit(long untilNanos) {

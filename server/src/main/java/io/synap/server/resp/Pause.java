@@ -14,8 +14,10 @@ record Pause(long untilMillis, boolean all) {
         return nowMillis >= untilMillis;
     }
 
-    boolean holds(Command command) {
-        return (all || command.writes() || command.publishes())
+    boolean holds(ClientState client, Command command) {
+        Transaction transaction = client.transaction();
+        boolean executes = transaction != null && transaction.changes() && TransactionCommands.isExec(command);
+        return (all || executes || command.writes() || command.publishes())
                 && !command.lowerName().equals(EXEMPT);
     }
 

@@ -42,7 +42,7 @@ final class PauseGate {
     /** Whether the command must wait; then its connection waits until the end of the pause. */
     boolean holds(RespConnection connection, Command command) {
         Pause pause = present;
-        if (pause == null || !pause.holds(command)) {
+        if (pause == null || !pause.holds(connection.client(), command)) {
             return false;
         }
         connection.stops().add(ConnectionStops.PAUSED);

@@ -2,12 +2,15 @@ package io.synap.server.resp;
 
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.resp.Glob;
+import io.synap.server.node.RequestMemory;
 import io.synap.server.pubsub.Pattern;
 import io.synap.server.pubsub.PubSub;
+import io.synap.server.pubsub.PubSubLoop;
 import io.synap.server.value.NativeText;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 
 /** Commands that publish, subscribe and describe channels. Confined to one event loop. */
 final class PubSubCommands {
@@ -23,8 +26,12 @@ final class PubSubCommands {
             "QUIT",
             "RESET");
 
+    private static final int MESSAGE_OVERHEAD_BYTES = 256;
+
     private final PubSub hub;
     private final PublishedRoomCommands rooms;
+    /** The number of messages that wait for the log. */
+    private int unsent;
 
     PubSubCommands(PubSub hub, PublishedRoomCommands rooms) {
         this.hub = hub;
@@ -120,13 +127,43 @@ final class PubSubCommands {
         reply.mark();
     }
 
-    private static void publish(Call call, boolean sharded) {
+    private void publish(Call call, boolean sharded) {
         call.allowed().require(call.argument(1));
+        if (unsent > 0 || call.access().isInUnit()) {
+            publishLater(call, sharded);
+            return;
+        }
         int receivers =
                 call.loop().pubSub().publish(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
         // As in Redis, a client that publishes to itself receives the message before the reply.
         call.connection().appendMessages(call.reply());
         call.reply().integer(receivers);
+    }
+
+    /** A subscriber must not learn of a unit before its record is safe. Later messages keep their order. */
+    private void publishLater(Call call, boolean sharded) {
+        RespLoop loop = call.loop();
+        long bytes = MESSAGE_OVERHEAD_BYTES + call.arguments().bytesFrom(1);
+        PubSubLoop.Prepared message =
+                loop.pubSub().prepare(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
+        RequestMemory memory = RequestMemory.OF_PROCESS;
+        if (!memory.takeMore(bytes)) {
+            throw memory.exhausted();
+        }
+        LongConsumer send = position -> {
+            unsent++;
+            loop.onceSynced(position, () -> {
+                unsent--;
+                memory.give(bytes);
+                message.send().run();
+            });
+        };
+        if (call.access().isInUnit()) {
+            call.access().afterCommit(send);
+        } else {
+            send.accept(0);
+        }
+        call.reply().integer(message.receivers());
     }
 
     private void channels(Call call, boolean sharded) {

@@ -56,6 +56,11 @@ final class Reply extends ReplyBuffer implements Replies {
         return errors;
     }
 
+    /** Errors that were written since there were this many do not count, because they belong to commands within another one. */
+    void errors(int before) {
+        errors = before;
+    }
+
     @Override
     public void ok() {
         long target = reserve(8);

@@ -20,6 +20,8 @@ abstract sealed class ReplyBuffer permits Reply {
     /** The maximum length of a header: a type, a number, CR LF. */
     static final int HEADER_BYTES_MAX = 1 + RespText.LONG_DIGITS_MAX + 2;
 
+    private static final int LEVELS_MAX = 8;
+
     final ByteBufAllocator allocator;
     private List<ReplyPart> parts = new ArrayList<>();
     private @Nullable ByteBuf segment;
@@ -33,6 +35,10 @@ abstract sealed class ReplyBuffer permits Reply {
 
     private int markParts;
     private long markAt;
+    /** The marks of enclosing commands, see {@link #enter}. */
+    private final long[] outerMarks = new long[2 * LEVELS_MAX];
+
+    private int levels;
 
     ReplyBuffer(ByteBufAllocator allocator) {
         this.allocator = allocator;
@@ -40,6 +46,10 @@ abstract sealed class ReplyBuffer permits Reply {
 
     void limit(long batchBytesMax) {
         bytesMax = batchBytesMax;
+    }
+
+    long limit() {
+        return bytesMax;
     }
 
     /** The number of bytes so far, including large values. */
@@ -125,6 +135,56 @@ abstract sealed class ReplyBuffer permits Reply {
     void mark() {
         markParts = parts.size();
         markAt = at;
+    }
+
+    /** Begins the reply of a command within another one: sets the mark, until {@link #leave} restores the earlier one. */
+    void enter() {
+        outerMarks[2 * levels] = markParts;
+        outerMarks[2 * levels + 1] = markAt;
+        levels++;
+        mark();
+    }
+
+    void leave() {
+        levels--;
+        markParts = (int) outerMarks[2 * levels];
+        markAt = outerMarks[2 * levels + 1];
+    }
+
+    long bytesSinceMark() {
+        long bytes = at - segmentStart - bytesBeforeMark();
+        for (int i = markParts; i < parts.size(); i++) {
+            bytes += parts.get(i).bytes();
+        }
+        return bytes;
+    }
+
+    /** The offset of the mark in its segment. */
+    private long bytesBeforeMark() {
+        if (markAt == 0) {
+            return 0;
+        }
+        boolean closed = markParts < parts.size();
+        return markAt - (closed ? Addresses.of(((ReplyPart.Text) parts.get(markParts)).buffer()) : segmentStart);
+    }
+
+    /** Copies the {@link #bytesSinceMark}. */
+    void copySinceMark(long target) {
+        long to = target;
+        long skipped = bytesBeforeMark();
+        for (int i = markParts; i < parts.size(); i++) {
+            ReplyPart part = parts.get(i);
+            switch (part) {
+                case ReplyPart.Text text ->
+                    Memory.copy(Addresses.of(text.buffer()) + skipped, to, text.bytes() - skipped);
+                case ReplyPart.LargeRange range -> range.value().copy(range.from(), range.length(), to);
+                case ReplyPart.Streamed _ ->
+                    throw new IllegalStateException("only a connection gets a reply in chunks");
+            }
+            to += part.bytes() - skipped;
+            skipped = 0;
+        }
+        Memory.copy(segmentStart + skipped, to, at - segmentStart - skipped);
     }
 
     /** Drops everything since {@link #mark}. */

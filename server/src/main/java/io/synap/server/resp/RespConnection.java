@@ -133,7 +133,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
      * executed either completes, or the connection is closed: an error would make the client send it again.
      */
     private void refuseArriving(BufferLimitException limit) {
-        if (input.isEmpty() || (input.progress() != null && !input.mustComplete())) {
+        if (input.isEmpty() || client.transaction() != null || (input.progress() != null && !input.mustComplete())) {
             failed(limit);
         } else if (!input.mustComplete()) {
             ConnectionFaults.note(this, limit);
@@ -322,6 +322,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         if (subscriptions != null) {
             subscriptions.writeTo(reply);
         }
+        client.appendInvalidations(reply);
     }
 
     /** Sends messages after all earlier output; called outside of a batch. */
@@ -337,7 +338,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
     }
 
     void flush() {
-        if (output.flush() || buffers.bytes() != 0 || !input.isEmpty()) {
+        if (output.flush() || buffers.bytes() != 0 || !input.isEmpty() || client.transaction() != null) {
             account();
         }
     }
@@ -361,7 +362,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
 
     private void account() {
         buffers.accountHeap(input.heapBytes());
-        buffers.account(output.held(), input.capacity());
+        buffers.account(output.held(), input.capacity() + client.queuedBytes());
     }
 
     /** Checks the limits of the buffers; closes the connection if its client has read nothing for too long. */

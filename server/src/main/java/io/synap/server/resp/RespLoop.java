@@ -57,6 +57,7 @@ final class RespLoop {
     private final @Nullable LeaderTunnels tunnels;
 
     private final Call call;
+    private final AtomicCommands atomic;
     private final CommandTable commands;
 
     private long commandCount;
@@ -91,6 +92,7 @@ final class RespLoop {
         this.slow = new SlowCommandTimer(shared, settings.limits());
         this.call = new Call(this, reply, new KvCommands(access), newReceiver());
         this.commands = CommandTable.create(shared, reply, access, metrics);
+        this.atomic = new AtomicCommands(this, reply);
         this.dispatcher = new CommandDispatcher(this, commands, call);
         this.connections = new OpenConnections(this);
     }
@@ -125,6 +127,10 @@ final class RespLoop {
 
     Access access() {
         return access;
+    }
+
+    AtomicCommands atomic() {
+        return atomic;
     }
 
     Call call() {
@@ -194,6 +200,7 @@ final class RespLoop {
 
     void closed(RespConnection connection) {
         pauses.forget(connection);
+        connection.client().release();
         if (connections.remove(connection)) {
             shared.clients().remove(connection);
             metrics.connectionClosed();
@@ -261,6 +268,7 @@ final class RespLoop {
         long at = start;
         executing = true;
         try {
+            connection.appendMessages(reply);
             while (at < end && !stops.any()) {
                 long next = step(connection, at, end);
                 if (next == 0) {

@@ -9,17 +9,13 @@ import io.synap.server.node.Access;
 import io.synap.server.node.Groups;
 import io.synap.server.node.Node;
 import io.synap.server.node.ShardAwayException;
+import java.util.List;
 
 /** Checks that this group of the cluster serves the keys of a command, before any of them is used. Confined to one event loop. */
 final class ShardRedirects {
 
     private final Groups groups;
     private final Access access;
-
-    // The keys of the present command.
-    private long shards;
-    private int firstSlot;
-    private int count;
 
     ShardRedirects(Node node, Access access) {
         this.groups = node.groups();
@@ -35,9 +31,8 @@ final class ShardRedirects {
         if (groups.servesAll()) {
             return false;
         }
-        read(keys, arguments);
         try {
-            access.ensureServed(shards, firstSlot);
+            access.ensureServed(shardsOf(keys, arguments), firstSlot(keys, arguments));
             return false;
         } catch (ShardAwayException away) {
             if (groups.isAwaited(away.shard())) {
@@ -54,8 +49,7 @@ final class ShardRedirects {
      * @throws SynapException what its client is told otherwise
      */
     void ensureWaits(KeySpec keys, RespArguments arguments, boolean hasBegun, ShardAwayException away) {
-        read(keys, arguments);
-        if (hasBegun || count > 1) {
+        if (hasBegun || CommandCommands.keys(keys, arguments, 0).size() > 1) {
             // It can have changed some of its keys.
             throw new SynapException(ErrorCode.SHARD_MOVING);
         }
@@ -64,19 +58,29 @@ final class ShardRedirects {
             throw refusal;
         }
         // The catalogue does not know the keys of some subcommands.
-        if (shards != 1L << away.shard() && !groups.isAwaited(away.shard())) {
+        if (shardsOf(keys, arguments) != 1L << away.shard() && !groups.isAwaited(away.shard())) {
             throw away;
         }
     }
 
-    private void read(KeySpec keys, RespArguments arguments) {
-        shards = 0;
-        count = 0;
-        firstSlot = -1;
-        for (int each : CommandCommands.keys(keys, arguments, 0)) {
-            int slot = Slots.slotOf(arguments.address(each), arguments.length(each));
-            firstSlot = count++ == 0 ? slot : firstSlot;
-            shards |= 1L << Slots.shardOfSlot(slot);
+    /** The shards of the keys of a command; bit i is shard i. */
+    static long shardsOf(KeySpec keys, RespArguments arguments) {
+        if (keys.first() == keys.last() && !keys.isMovable()) {
+            int only = keys.first();
+            return only == 0 || only >= arguments.count()
+                    ? 0
+                    : 1L << Slots.shardOf(arguments.address(only), arguments.length(only));
         }
+        long all = 0;
+        for (int each : CommandCommands.keys(keys, arguments, 0)) {
+            all |= 1L << Slots.shardOf(arguments.address(each), arguments.length(each));
+        }
+        return all;
+    }
+
+    /** The slot of the first key of a command; -1 if it has none. */
+    static int firstSlot(KeySpec keys, RespArguments arguments) {
+        List<Integer> all = CommandCommands.keys(keys, arguments, 0);
+        return all.isEmpty() ? -1 : Slots.slotOf(arguments.address(all.getFirst()), arguments.length(all.getFirst()));
     }
 }

@@ -2,6 +2,7 @@ package io.synap.server.resp;
 
 import io.synap.engine.stream.Room;
 import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.ShardBusyException;
 import io.synap.server.socket.TimeSlices;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,10 +69,25 @@ final class SlicedRead {
         return this;
     }
 
-    /** Suspends the connection until the reply is sent. The caller must not hold a lock. */
+    /** Suspends the connection until the reply is sent; in a unit it replies at once. No shard may be open. */
     void start() {
+        if (loop.access().isInUnit()) {
+            readAtOnce();
+            return;
+        }
         suspension = connection.suspend();
         loop.eventLoop().execute(this::turn);
+    }
+
+    private void readAtOnce() {
+        try {
+            while (position < parts.size()) {
+                slice(parts.get(position));
+            }
+            write(loop.call().reply());
+        } finally {
+            discard();
+        }
     }
 
     private void turn() {
@@ -86,8 +102,14 @@ final class SlicedRead {
             while (position < parts.size() && System.nanoTime() - began < TimeSlices.SLICE_NANOS) {
                 slice(parts.get(position));
             }
+            awaited = Math.max(awaited, loop.access().takeAwaited());
             connection.gathered(position == parts.size() ? 0 : bytes());
-        } catch (ShardAwayException away) {
+        } catch (ShardAwayException | ShardBusyException away) {
+            if (away instanceof ShardBusyException busy && !busy.isOverdue()) {
+                awaited = Math.max(awaited, loop.access().takeAwaited());
+                ShardBusyException.retry(loop.eventLoop(), this::turn);
+                return;
+            }
             discard();
             Objects.requireNonNull(suspension).complete(0, reply -> reply.error(away));
             return;
@@ -120,7 +142,6 @@ final class SlicedRead {
         } finally {
             reader.close();
         }
-        awaited = Math.max(awaited, loop.access().takeAwaited());
         part.next = next;
         if (next < 0 || part.left == 0) {
             position++;

@@ -46,11 +46,16 @@ final class Subcommands implements CommandHandler {
 
     @Override
     public void execute(Call call) {
+        CommandHandler handler = find(call);
+        call.requireNotSubscribed();
+        handler.execute(call);
+    }
+
+    /** @throws SynapException if the subcommand is unknown, or has another number of arguments */
+    CommandHandler find(Call call) {
         CommandHandler own = alone;
         if (own != null && call.count() == 1) {
-            call.requireNotSubscribed();
-            own.execute(call);
-            return;
+            return own;
         }
         @Nullable Subcommand wanted = table.get(call.address(1), call.length(1));
         if (wanted == null) {
@@ -66,8 +71,7 @@ final class Subcommands implements CommandHandler {
         if (!wanted.accepts(call.count())) {
             throw call.arity();
         }
-        call.requireNotSubscribed();
-        wanted.handler().execute(call);
+        return wanted.handler();
     }
 
     /** The error of Redis for a known subcommand with invalid arguments. */

@@ -71,7 +71,7 @@ final class WaitCommands {
         }
 
         void begin(Call call, long timeoutMillis) {
-            if (isHere() && isCopied()) {
+            if ((isHere() && isCopied()) || call.isAtomic()) {
                 answer(call.reply());
                 return;
             }

@@ -1,0 +1,136 @@
+package io.synap.server.node;
+
+import io.synap.protocol.Slots;
+import io.synap.protocol.memory.Memory;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationType;
+import io.synap.server.limit.Limit;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * Tells watches and the caches of clients when a key or a room changes. Thread-safe. An observer that is added before a read learns of
+ * the first change after that read.
+ */
+public final class KeyChanges {
+    /** The memory for the names that caches have read. Above it, old names count as changed. */
+    static final long TRACKED_BYTES_MAX = 32L << 20;
+
+    /** Is called on any thread, usually under the lock of a shard. It must not wait. */
+    public interface Observer {
+        void changed(Bytes name, int database);
+    }
+
+    /** The cache of a client. It does not distinguish databases. */
+    public interface Cache extends Observer {
+        /** Any number of names has changed. */
+        void allChanged();
+    }
+
+    final KeyObservers watched = new KeyObservers();
+    private final KeyObservers tracked = new KeyObservers();
+    private final Set<Cache> caches = ConcurrentHashMap.newKeySet();
+    private final Set<Cache> ofAllNames = ConcurrentHashMap.newKeySet();
+
+    /** Whether there has ever been an observer. One field, because every write reads it. */
+    private volatile boolean isUsed;
+
+    KeyChanges() {}
+
+    void use() {
+        if (!isUsed) {
+            isUsed = true;
+        }
+    }
+
+    /** @param allNames whether it is told every name, not only those of {@link #track} */
+    public void add(Cache cache, boolean allNames) {
+        use();
+        caches.add(cache);
+        if (allNames) {
+            ofAllNames.add(cache);
+        }
+    }
+
+    /** The cache can still be told the names that it has tracked. */
+    public void remove(Cache cache) {
+        ofAllNames.remove(cache);
+        if (caches.remove(cache) && caches.isEmpty()) {
+            // Evicted and not cleared, because another cache may be added meanwhile.
+            for (int shard = 0; shard < Slots.SHARDS; shard++) {
+                boolean more = true;
+                while (more && caches.isEmpty()) {
+                    more = tracked.evict(shard);
+                }
+            }
+        }
+    }
+
+    /** The number of caches. */
+    public int caches() {
+        return caches.size();
+    }
+
+    /** Tells a cache the next change of a name. */
+    public void track(Cache cache, long name, int length) {
+        int shard = Slots.shardOf(name, length);
+        while (tracked.bytes() > TRACKED_BYTES_MAX) {
+            if (tracked.evict(ThreadLocalRandom.current().nextInt(Slots.SHARDS))) {
+                Limit.TRACKED_KEYS.reached();
+            }
+        }
+        tracked.add(shard, Bytes.of(Memory.toArray(name, length)), cache);
+    }
+
+    /** An operation has changed a shard, whose lock is held. */
+    void applied(int shard, long operation) {
+        if (isUsed && (watched.hasAny(shard) || !caches.isEmpty())) {
+            tell(shard, operation);
+        }
+    }
+
+    private void tell(int shard, long operation) {
+        byte type = EncodedOperation.type(operation);
+        int database = EncodedOperation.database(operation);
+        if (type == OperationType.FLUSH || type == OperationType.MOVE_PLACE) {
+            // A watch finds these changes by itself, see KeyWatch.
+            tracked.clear(shard);
+            allChanged();
+        } else if (type == OperationType.ADVANCE) {
+            long at = EncodedOperation.value(operation);
+            for (long end = at + EncodedOperation.valueLength(operation); at < end; ) {
+                int length = Memory.getUnsignedShort(at);
+                tellCaches(shard, Bytes.of(Memory.toArray(at + Short.BYTES, length)), database);
+                at += Short.BYTES + length;
+            }
+        } else if (OperationType.isOfDatabase(type) && !isOfGroups(type)) {
+            Bytes name =
+                    Bytes.of(Memory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+            if (watched.hasAny(shard)) {
+                watched.tell(shard, name, database, false);
+            }
+            tellCaches(shard, name, database);
+        }
+    }
+
+    /** As in Redis, the groups of a room are no part of its value. */
+    private static boolean isOfGroups(byte type) {
+        return type >= OperationType.SHARED_FIRST && type < OperationType.TOPIC_FIRST;
+    }
+
+    private void tellCaches(int shard, Bytes name, int database) {
+        if (tracked.hasAny(shard)) {
+            tracked.tell(shard, name, database, true);
+        }
+        if (!ofAllNames.isEmpty()) {
+            ofAllNames.forEach(cache -> cache.changed(name, database));
+        }
+    }
+
+    /** The data may have been replaced. */
+    void allChanged() {
+        caches.forEach(Cache::allChanged);
+    }
+}

@@ -1,0 +1,158 @@
+package io.synap.server.resp;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.resp.RespArguments;
+import io.synap.server.command.CommandSpec;
+import io.synap.server.command.Family;
+import io.synap.server.node.Access;
+import io.synap.server.node.ShardBusyException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Executes the commands of transactions and scripts, within a unit that the caller has begun. Confined to one event loop. */
+final class AtomicCommands {
+    private static final Logger LOG = LoggerFactory.getLogger(AtomicCommands.class);
+
+    /** Commands without keys that use no shard. */
+    private static final Set<String> WITHOUT_SHARDS = Set.of("PING", "ECHO", "SELECT", "TIME", "UNWATCH", "ASKING");
+
+    private static final int KEPT_BYTES_MAX = 64 * 1024;
+
+    private final RespLoop loop;
+    private final Access access;
+    private final Reply reply;
+    /** One for each level: a transaction can contain a script. */
+    private final List<Call> calls = new ArrayList<>();
+
+    private final NativeBuffer captured = new NativeBuffer(1024);
+    private int depth;
+    private int capturedLength;
+
+    AtomicCommands(RespLoop loop, Reply reply) {
+        this.loop = loop;
+        this.access = loop.access();
+        this.reply = reply;
+    }
+
+    /** The shards that a command is known to use; bit i is shard i. One without keys can use all that are served here. */
+    long shardsOf(CommandSpec spec, RespArguments arguments) {
+        if (spec.keys().any()) {
+            return ShardRedirects.shardsOf(spec.keys(), arguments);
+        }
+        boolean none = spec.family() == Family.PUBSUB || WITHOUT_SHARDS.contains(spec.redisName());
+        return none ? 0 : access.groups().served();
+    }
+
+    /**
+     * Executes a command and appends its reply, which can be an error. The client's rights are checked; the rules of quotas and
+     * pauses are those of the enclosing command.
+     *
+     * @throws ShardBusyException if another script holds one of its shards; then it has changed and written nothing
+     * @throws BufferLimitException if the reply is too large; then it has written nothing
+     */
+    void execute(Caller caller, RespArguments arguments) {
+        reply.enter();
+        try {
+            run(caller, arguments);
+        } finally {
+            reply.leave();
+        }
+    }
+
+    /**
+     * As {@link #execute}, but returns the address of the reply. It is valid until the next call; see {@link #capturedLength}.
+     *
+     * @param resp3 the version of the protocol for this reply
+     */
+    long capture(Caller caller, RespArguments arguments, boolean resp3) {
+        boolean before = reply.isResp3();
+        reply.speak(resp3);
+        reply.enter();
+        try {
+            run(caller, arguments);
+            long bytes = reply.bytesSinceMark();
+            if (bytes > loop.settings().outputBytesMax() || bytes > Integer.MAX_VALUE) {
+                throw new BufferLimitException("resp.output_buffer_bytes_max");
+            }
+            capturedLength = (int) bytes;
+            captured.shrinkTo(Math.max(KEPT_BYTES_MAX, capturedLength));
+            reply.copySinceMark(captured.ensure(bytes, 0));
+            return captured.address();
+        } finally {
+            reply.rewind();
+            reply.leave();
+            reply.speak(before);
+        }
+    }
+
+    int capturedLength() {
+        return capturedLength;
+    }
+
+    private void run(Caller caller, RespArguments arguments) {
+        Command command = loop.commands().find(arguments);
+        if (command == null) {
+            reply.error(CommandTable.unknown(arguments));
+            return;
+        }
+        if (depth == calls.size()) {
+            calls.add(loop.call().nested());
+        }
+        Call call = calls.get(depth++);
+        ClientState client = caller.client();
+        String enclosing = client.lastCommand();
+        int errors = reply.errors();
+        int operations = access.unitOperations();
+        try {
+            call.begin(caller, arguments, command);
+            handle(call, command);
+        } catch (SynapException error) {
+            reply.rewind();
+            if (error instanceof ShardBusyException && access.unitOperations() == operations) {
+                throw error;
+            }
+            if (error.code() == ErrorCode.NO_PERMISSION) {
+                client.identity().refused(command.lowerName(), client.who().host(), error);
+            }
+            reply.error(error);
+        } catch (BufferLimitException limit) {
+            reply.rewind();
+            throw limit;
+        } catch (RuntimeException fault) {
+            LOG.error("connection {}: a command failed", client.id(), fault);
+            reply.rewind();
+            reply.error(ErrorCode.INTERNAL);
+        } finally {
+            depth--;
+            client.executing(enclosing);
+            Progress progress = call.takeProgress();
+            if (progress != null) {
+                progress.end();
+            }
+        }
+        call.count(command, reply.errors() != errors);
+        reply.errors(errors);
+    }
+
+    private void handle(Call call, Command command) {
+        if (!command.accepts(call.count())) {
+            throw call.arity();
+        }
+        loop.shared().control().checkAgain(command.spec(), call.caller().client());
+        if (command.writes()) {
+            access.ensureServing();
+            access.ensureUnitRoom();
+        }
+        access.begin(shardsOf(command.spec(), call.arguments()));
+        try {
+            call.execute(command);
+        } finally {
+            access.commit();
+        }
+    }
+}

@@ -1,0 +1,157 @@
+package io.synap.server.resp;
+
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.limit.Limit;
+import io.synap.server.node.RequestMemory;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * The messages of CLIENT TRACKING that one connection has not written yet. Thread-safe; only its event loop writes them.
+ *
+ * <p>A message never overtakes the reply of a read that began before the change. Otherwise the client would keep the old value.
+ */
+final class Invalidations {
+    /** Above this size, the names are replaced by one message that invalidates everything. */
+    private static final long BYTES_MAX = 4L << 20;
+
+    private static final long NAME_OVERHEAD_BYTES = 96;
+
+    private final RespConnection connection;
+    private Set<Bytes> singles = new LinkedHashSet<>();
+    /** They share one message. */
+    private Set<Bytes> broadcasts = new LinkedHashSet<>();
+
+    private long bytes;
+    private boolean all;
+    private long brokenRedirect;
+    private volatile boolean pending;
+
+    Invalidations(RespConnection connection) {
+        this.connection = connection;
+    }
+
+    synchronized void add(Bytes name, boolean broadcast) {
+        long size = NAME_OVERHEAD_BYTES + name.length();
+        if (all) {
+            return;
+        }
+        if (bytes + size > BYTES_MAX || !RequestMemory.OF_PROCESS.takeMore(size)) {
+            Limit.TRACKED_KEYS.reached();
+            addAll();
+            return;
+        }
+        bytes += size;
+        (broadcast ? broadcasts : singles).add(name);
+        wake();
+    }
+
+    synchronized void addAll() {
+        clearNames();
+        all = true;
+        wake();
+    }
+
+    synchronized void addBrokenRedirect(long id) {
+        brokenRedirect = id;
+        wake();
+    }
+
+    private void wake() {
+        if (!pending) {
+            pending = true;
+            connection.loop().eventLoop().execute(this::push);
+        }
+    }
+
+    private void push() {
+        if (connection.isClosing()) {
+            clear();
+        } else if (pending && mayWrite()) {
+            Reply reply = connection.loop().newReply(connection.client().isResp3());
+            try {
+                write(reply);
+                connection.deliver(reply, 0);
+                connection.flush();
+            } catch (BufferLimitException limit) {
+                reply.discard();
+                connection.failed(limit);
+            }
+        }
+    }
+
+    /** A read in slices is followed by the messages; a command that waits for other clients has read nothing yet. */
+    private boolean mayWrite() {
+        Suspension waiting = connection.stops().suspension();
+        return connection.progress() == null && (waiting == null || waiting.awaitsOthers());
+    }
+
+    /** Writes the messages between two replies. */
+    void writeTo(Reply reply) {
+        if (pending && mayWrite()) {
+            write(reply);
+        }
+    }
+
+    private synchronized void write(Reply reply) {
+        ClientState client = connection.client();
+        try {
+            if (brokenRedirect != 0 && client.isResp3()) {
+                reply.push(2);
+                reply.bulk("tracking-redir-broken");
+                reply.integer(brokenRedirect);
+            }
+            if (client.isResp3() || client.isSubscriber()) {
+                writeNames(reply);
+            }
+            reply.mark();
+        } finally {
+            clear();
+        }
+    }
+
+    private void writeNames(Reply reply) {
+        if (all) {
+            head(reply);
+            reply.nullBulk();
+        }
+        for (Bytes name : singles) {
+            head(reply);
+            reply.array(1);
+            reply.bulk(name.toArray());
+        }
+        if (!broadcasts.isEmpty()) {
+            head(reply);
+            reply.array(broadcasts.size());
+            broadcasts.forEach(name -> reply.bulk(name.toArray()));
+        }
+    }
+
+    private static void head(Reply reply) {
+        if (reply.isResp3()) {
+            reply.push(2);
+            reply.bulk("invalidate");
+        } else {
+            reply.push(3);
+            reply.bulk("message");
+            reply.bulk("__redis__:invalidate");
+        }
+    }
+
+    /** Drops the messages. */
+    synchronized void clear() {
+        clearNames();
+        all = false;
+        brokenRedirect = 0;
+        pending = false;
+    }
+
+    private void clearNames() {
+        if (bytes > 0) {
+            RequestMemory.OF_PROCESS.give(bytes);
+            bytes = 0;
+            singles = new LinkedHashSet<>();
+            broadcasts = new LinkedHashSet<>();
+        }
+    }
+}

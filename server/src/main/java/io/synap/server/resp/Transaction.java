@@ -1,0 +1,226 @@
+package io.synap.server.resp;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.Memory;
+import io.synap.protocol.resp.RespArguments;
+import io.synap.server.command.CommandFlag;
+import io.synap.server.command.CommandSpec;
+import io.synap.server.node.Access;
+import io.synap.server.node.KeyWatch;
+import io.synap.server.node.Unit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Commands that are executed as one unit. Confined to one event loop; {@link #release} must be called. */
+final class Transaction {
+    /** They wait for other threads, which would need the shards of the transaction. */
+    private static final Set<String> REFUSED = Set.of("SAVE", "SHUTDOWN", "REPLICAOF", "SLAVEOF");
+
+    /** They can use keys that their arguments do not name. */
+    private static final Set<String> UNDECLARED =
+            Set.of("EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "FCALL", "FCALL_RO", "SORT", "SORT_RO");
+
+    private static final int CHUNK_BYTES_MIN = 512;
+    private static final int CHUNK_BYTES_MAX = 1024 * 1024;
+
+    /** Each command is an i32 count, and for each argument an i32 length and the bytes. */
+    private final List<ByteBuf> chunks = new ArrayList<>();
+
+    private int count;
+    private long bytes;
+    private long capacity;
+    private long logBytes;
+    private long growth;
+    private long shards;
+    private int firstSlot = -1;
+    private boolean usesAll;
+    private boolean writes;
+    private boolean publishes;
+    private boolean failed;
+
+    int count() {
+        return count;
+    }
+
+    /** The memory of the queue, outside the heap. */
+    long capacity() {
+        return capacity;
+    }
+
+    /** Whether CLIENT PAUSE WRITE holds it. */
+    boolean changes() {
+        return logBytes > 0 || publishes;
+    }
+
+    /** A command was refused, so that none is executed. */
+    void fail() {
+        failed = true;
+        release();
+    }
+
+    boolean hasFailed() {
+        return failed;
+    }
+
+    /**
+     * Adds a copy of the command that a call has begun. Access control must have let it in.
+     *
+     * @throws SynapException if it is refused; the caller must then {@link #fail}
+     */
+    void add(Call call, Command command) {
+        CommandSpec spec = command.spec();
+        RespArguments arguments = call.arguments();
+        if (command.handler() instanceof Subcommands subcommands) {
+            var _ = subcommands.find(call);
+        }
+        if (REFUSED.contains(spec.redisName()) || AclCommands.isAboutUsers(command, arguments)) {
+            throw notAllowed();
+        }
+        if (!call.allowed().isAll()) {
+            CommandCommands.keys(spec.keys(), arguments, 0).forEach(call::key);
+        }
+        long size = Integer.BYTES * (1L + arguments.count()) + arguments.bytesFrom(0);
+        long grows = spec.has(CommandFlag.DENYOOM) ? size : 0;
+        if (grows > 0) {
+            call.access().admitEntry(grows, 0, 0);
+        }
+        if (count >= Unit.OPERATIONS_MAX || bytes >= Unit.BYTES_MAX / 2) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "a transaction can have at most " + Unit.OPERATIONS_MAX + " commands and " + (Unit.BYTES_MAX >> 21)
+                            + " MiB");
+        }
+        if (failed) {
+            return;
+        }
+        copy(arguments, Math.toIntExact(size), call.reply().allocator);
+        writes |= command.writes();
+        growth += grows;
+        boolean undeclared = UNDECLARED.contains(spec.redisName());
+        logBytes += command.writes() || (undeclared && !spec.has(CommandFlag.READONLY))
+                ? CommandDispatcher.logBytes(arguments)
+                : 0;
+        publishes |= command.publishes();
+        long used = call.loop().atomic().shardsOf(spec, arguments);
+        usesAll |= undeclared || (used != 0 && !spec.keys().any());
+        if (spec.keys().any() && used != 0) {
+            firstSlot = shards == 0 ? ShardRedirects.firstSlot(spec.keys(), arguments) : firstSlot;
+            shards |= used;
+        }
+    }
+
+    static SynapException notAllowed() {
+        return Call.error("Command not allowed inside a transaction");
+    }
+
+    private void copy(RespArguments arguments, int size, ByteBufAllocator allocator) {
+        if (chunks.isEmpty() || chunks.getLast().writableBytes() < size) {
+            int room = Math.max(size, Math.clamp(capacity, CHUNK_BYTES_MIN, CHUNK_BYTES_MAX));
+            chunks.add(allocator.directBuffer(room, room));
+            capacity += room;
+        }
+        ByteBuf chunk = chunks.getLast();
+        long at = Addresses.of(chunk) + chunk.writerIndex();
+        Memory.putInt(at, arguments.count());
+        at += Integer.BYTES;
+        for (int i = 0; i < arguments.count(); i++) {
+            Memory.putInt(at, arguments.length(i));
+            Memory.copy(arguments.address(i), at + Integer.BYTES, arguments.length(i));
+            at += Integer.BYTES + arguments.length(i);
+        }
+        chunk.writerIndex(chunk.writerIndex() + size);
+        bytes += size;
+        count++;
+    }
+
+    /**
+     * Executes the commands and replies with the array of their replies, or with null if a watched key has changed. Does nothing if
+     * the call {@link Call#isPostponed}.
+     *
+     * @throws SynapException if nothing was executed
+     * @throws BufferLimitException if everything was executed, but the replies are too large
+     */
+    void execute(Call call, @Nullable KeyWatch watch) {
+        Access access = call.access();
+        long named = shards | (watch == null ? 0 : watch.shards());
+        access.ensureServed(named, firstSlot);
+        if (writes) {
+            access.ensureServing();
+        }
+        if (logBytes > 0 && !call.hasLogSpace(logBytes)) {
+            return;
+        }
+        if (growth > 0) {
+            access.admitEntry(growth, 0, 0);
+        }
+        access.begin(usesAll ? named | access.groups().served() : named, usesAll);
+        try {
+            if (watch != null && watch.isBroken(access)) {
+                call.reply().nullArray();
+            } else {
+                executeAll(call);
+            }
+        } finally {
+            access.commit();
+        }
+    }
+
+    private void executeAll(Call call) {
+        Reply reply = call.reply();
+        long limit = reply.limit();
+        boolean fits = true;
+        RespArguments arguments = new RespArguments();
+        reply.array(count);
+        for (ByteBuf chunk : chunks) {
+            long at = Addresses.of(chunk);
+            for (long end = at + chunk.writerIndex(); at < end; ) {
+                at = read(at, arguments);
+                // The limit must not stop a command halfway, nor the commands after it.
+                reply.limit(limit + Math.min(reply.bytes(), Long.MAX_VALUE - limit));
+                fits &= executeOne(call, arguments) && reply.bytes() <= limit;
+                if (!fits) {
+                    reply.rewind();
+                }
+            }
+        }
+        reply.limit(limit);
+        if (!fits) {
+            throw new BufferLimitException("resp.output_buffer_bytes_max");
+        }
+    }
+
+    /** Returns false if its reply is too large. */
+    private static boolean executeOne(Call call, RespArguments arguments) {
+        try {
+            call.loop().atomic().execute(call.caller(), arguments);
+        } catch (SynapException busy) {
+            call.reply().error(busy);
+        } catch (BufferLimitException tooLarge) {
+            return false;
+        }
+        return true;
+    }
+
+    private static long read(long start, RespArguments arguments) {
+        arguments.begin();
+        arguments.base(start);
+        long at = start + Integer.BYTES;
+        for (int left = Memory.getInt(start); left > 0; left--) {
+            int length = Memory.getInt(at);
+            arguments.add(at + Integer.BYTES - start, length);
+            at += Integer.BYTES + length;
+        }
+        return at;
+    }
+
+    void release() {
+        chunks.forEach(ByteBuf::release);
+        chunks.clear();
+        capacity = 0;
+    }
+}
