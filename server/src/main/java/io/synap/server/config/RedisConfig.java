@@ -76,6 +76,7 @@ public final class RedisConfig {
     private @Nullable String plan(RedisParameter parameter, String value, Map<String, String> changes) {
         boolean same = value.equals(parameter.value(live.config()));
         return switch (parameter) {
+            case RedisParameter.Ignored _ -> null;
             case RedisParameter.Fixed _ -> same ? null : "can't set immutable config";
             case RedisParameter.Live changeable -> {
                 Optional<String> translated = changeable.translated(value);

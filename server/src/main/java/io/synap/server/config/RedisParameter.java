@@ -57,12 +57,21 @@ sealed interface RedisParameter {
         }
     }
 
+    /** A parameter that tunes what Synap does not have. A client can set it, which changes nothing. */
+    record Ignored(String name, String usual) implements RedisParameter {
+        @Override
+        public String value(SynapConfig config) {
+            return usual;
+        }
+    }
+
     /** All parameters by name. */
     static SequencedMap<String, RedisParameter> all() {
         SequencedMap<String, RedisParameter> all = new LinkedHashMap<>();
         for (RedisParameter parameter : list()) {
             all.put(parameter.name(), parameter);
         }
+        ignored().forEach(parameter -> all.put(parameter.name(), parameter));
         return all;
     }
 
@@ -115,6 +124,20 @@ sealed interface RedisParameter {
                 new Fixed(
                         "client-query-buffer-limit",
                         config -> Long.toString(config.resp().queryBufferBytesMax())));
+    }
+
+    private static Stream<Ignored> ignored() {
+        return Stream.of("""
+            hash-max-listpack-entries=128 hash-max-listpack-value=64 hash-max-ziplist-entries=128 hash-max-ziplist-value=64
+            zset-max-listpack-entries=128 zset-max-listpack-value=64 zset-max-ziplist-entries=128 zset-max-ziplist-value=64
+            set-max-listpack-entries=128 set-max-listpack-value=64 set-max-intset-entries=512 hll-sparse-max-bytes=3000
+            list-max-listpack-size=-2 list-max-ziplist-size=-2 list-compress-depth=0
+            stream-node-max-entries=100 stream-node-max-bytes=4096 maxmemory-samples=5 lfu-log-factor=10 lfu-decay-time=1
+            lazyfree-lazy-eviction=no lazyfree-lazy-expire=no lazyfree-lazy-server-del=no lazyfree-lazy-user-del=no
+            lazyfree-lazy-user-flush=no activedefrag=no activerehashing=yes active-expire-effort=1 hz=10 dynamic-hz=yes
+            rdbcompression=yes auto-aof-rewrite-percentage=100 auto-aof-rewrite-min-size=67108864 tcp-keepalive=300
+            """.strip().split("\\s+", -1))
+                .map(pair -> new Ignored(pair.substring(0, pair.indexOf('=')), pair.substring(pair.indexOf('=') + 1)));
     }
 
     private static String bufferLimits(RespConfig resp) {

@@ -15,6 +15,7 @@ import io.synap.server.resp.RespTuning;
 import io.synap.server.stream.StreamLimits;
 import io.synap.server.telemetry.KvCommand;
 import io.synap.server.telemetry.KvOutcome;
+import io.synap.server.telemetry.ProcessMetrics;
 import io.synap.server.telemetry.Telemetry;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -105,6 +106,9 @@ final class RespWiring implements RespAdmin {
     @Override
     public void info(String section, BiConsumer<String, Object> line) {
         operations.info(section).forEach(line);
+        if (section.equals("memory")) {
+            line.accept("used_memory_rss", ProcessMetrics.residentBytes());
+        }
         if (section.equals("stats")) {
             line.accept("keyspace_hits", telemetry.kvOperations(KvCommand.GET, KvOutcome.SUCCESS));
             line.accept("keyspace_misses", telemetry.kvOperations(KvCommand.GET, KvOutcome.MISS));

@@ -104,6 +104,9 @@ final class Call implements Request {
         if (tracking != null) {
             tracking.beforeCommand(this, command);
         }
+        if (!loop.shared().monitors().isEmpty() && progress == null) {
+            loop.shared().monitors().show(this, command);
+        }
         command.handler().execute(this);
     }
 
@@ -408,6 +411,8 @@ final class Call implements Request {
 
     /** Counts the command in the metrics when it has ended. */
     void count(Command command, boolean failed) {
+        loop.counts().calls[command.index()]++;
+        loop.counts().failures[command.index()] += failed ? 1 : 0;
         CommandMetrics metrics = loop.metrics();
         int about = Math.max(command.spec().namedAt(), named);
         if (about > 0 && about < arguments.count()) {

@@ -51,6 +51,7 @@ final class CommandTable {
         new InfoCommand(shared, replication).register(table);
         new ConfigCommands(shared).register(table);
         new ServerCommands(shared).register(table);
+        table.add("MONITOR", shared.monitors()::begin);
         new DurabilityCommands(shared).register(table);
         new ClusterCommands(shared.node()).register(table);
         new WaitCommands(shared.node()).register(table);

@@ -90,6 +90,7 @@ final class ConnectionOutput {
     private void sent(long bytes) {
         client.sent(bytes);
         loop.metrics().sent(bytes);
+        loop.counts().sentBytes += bytes;
     }
 
     /** Flushes written output to the socket; returns whether there was any. */

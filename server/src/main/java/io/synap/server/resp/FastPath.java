@@ -58,6 +58,7 @@ final class FastPath {
     private final AccessControl control;
     private final Reply reply;
     private final CommandMetrics metrics;
+    private final CommandCounts counts;
     private final Lookahead lookahead;
     private final int valueBytesMax;
     private final StreamCommands rooms;
@@ -77,7 +78,14 @@ final class FastPath {
 
     private @Nullable String last;
 
-    FastPath(Access access, AccessControl control, Reply reply, CommandMetrics metrics, RespSettings settings) {
+    FastPath(
+            Access access,
+            AccessControl control,
+            Reply reply,
+            CommandMetrics metrics,
+            CommandCounts counts,
+            RespSettings settings) {
+        this.counts = counts;
         this.access = access;
         this.control = control;
         this.reply = reply;
@@ -208,11 +216,13 @@ final class FastPath {
                 access.missed(key, keyLength);
                 reply.nullBulk();
                 metrics.missed(GET_INDEX);
+                counts.calls[GET_INDEX]++;
             } else if (!Entry.isSmallString(entry)) {
                 return NOT_FAST;
             } else {
                 reply.small(entry);
                 metrics.done(GET_INDEX);
+                counts.calls[GET_INDEX]++;
             }
         } finally {
             access.close();
@@ -252,9 +262,12 @@ final class FastPath {
         if (error == null) {
             reply.ok();
             metrics.done(SET_INDEX);
+            counts.calls[SET_INDEX]++;
         } else {
             reply.error(error);
             metrics.failed(SET_INDEX);
+            counts.calls[SET_INDEX]++;
+            counts.failures[SET_INDEX]++;
         }
         last = "set";
         return next;
@@ -292,6 +305,7 @@ final class FastPath {
         EventReply.id(reply, addedMillis, addedNumber);
         metrics.about(room, roomLength);
         metrics.done(APPEND_INDEX);
+        counts.calls[APPEND_INDEX]++;
         last = "xadd";
         return at;
     }

@@ -15,10 +15,23 @@ import java.util.Set;
 /** INFO in the format of Redis. Confined to one event loop. */
 final class InfoCommand {
     /** The version of Redis that Synap is compatible with. Clients select features by it. */
-    static final String REDIS_VERSION = "7.0.15";
+    static final String REDIS_VERSION = "7.2.4";
 
-    private static final List<String> SECTIONS =
-            List.of("server", "clients", "memory", "persistence", "stats", "replication", "cpu", "cluster", "keyspace");
+    private static final List<String> SECTIONS = List.of(
+            "server",
+            "clients",
+            "memory",
+            "persistence",
+            "stats",
+            "replication",
+            "cpu",
+            "commandstats",
+            "errorstats",
+            "cluster",
+            "keyspace");
+
+    private static final List<String> DEFAULT =
+            SECTIONS.stream().filter(each -> !each.equals("commandstats")).toList();
     private static final double MEBIBYTE = 1024.0 * 1024.0;
 
     private final RespShared shared;
@@ -37,14 +50,16 @@ final class InfoCommand {
         Set<String> wanted = new LinkedHashSet<>();
         for (int i = 1; i < call.count(); i++) {
             String section = call.text(i).toLowerCase(Locale.ROOT);
-            if (section.equals("all") || section.equals("everything") || section.equals("default")) {
+            if (section.equals("all") || section.equals("everything")) {
                 wanted.addAll(SECTIONS);
+            } else if (section.equals("default")) {
+                wanted.addAll(DEFAULT);
             } else {
                 wanted.add(section);
             }
         }
         if (call.count() == 1) {
-            wanted.addAll(SECTIONS);
+            wanted.addAll(DEFAULT);
         }
         StringBuilder text = new StringBuilder();
         for (String section : SECTIONS) {
@@ -69,6 +84,8 @@ final class InfoCommand {
             case "persistence" -> persistence(lines);
             case "stats" -> statistics(lines);
             case "replication" -> replication.describe(lines);
+            case "commandstats" -> shared.statistics().commands(lines);
+            case "errorstats" -> shared.statistics().errors(lines);
             case "cpu" -> cpu(lines);
             case "cluster" -> lines.put("cluster_enabled", shared.node().leadership() == null ? 0 : 1);
             default -> keyspace(lines);
@@ -99,7 +116,11 @@ final class InfoCommand {
         lines.put("cluster_connections", 0);
         lines.put("maxclients", shared.tuning().connectionsMax());
         lines.put("blocked_clients", blocked());
-        lines.put("tracking_clients", 0);
+        lines.put(
+                "tracking_clients",
+                shared.clients().all().stream()
+                        .filter(each -> each.client().tracking() != null)
+                        .count());
     }
 
     private long blocked() {
@@ -113,6 +134,10 @@ final class InfoCommand {
         long max = node.budget().maxBytes();
         lines.put("used_memory", used);
         lines.put("used_memory_human", human(used));
+        long peak = shared.statistics().peakBytes(used);
+        lines.put("used_memory_peak", peak);
+        lines.put("used_memory_peak_human", human(peak));
+        lines.put("used_memory_peak_perc", Statistics.twoPlaces(100.0 * used / Math.max(1, peak)) + "%");
         lines.put("used_memory_dataset", used);
         lines.put("used_memory_messages", node.engine().familyBytes());
         lines.put("allocator_allocated", node.engine().reservedBytes());
@@ -124,12 +149,15 @@ final class InfoCommand {
         lines.put(
                 "maxmemory_policy",
                 node.budget().policy().name().toLowerCase(Locale.ROOT).replace('_', '-'));
+        lines.put(
+                "mem_fragmentation_ratio",
+                Statistics.twoPlaces(used == 0 ? 1 : node.engine().reservedBytes() / (double) used));
         lines.put("mem_clients_normal", shared.buffers().taken());
         lines.put("mem_allocator", "synap");
     }
 
     private static String human(long bytes) {
-        return String.format(Locale.ROOT, "%.2fM", bytes / MEBIBYTE);
+        return Statistics.twoPlaces(bytes / MEBIBYTE) + "M";
     }
 
     private void persistence(Map<String, Object> lines) {
@@ -141,9 +169,7 @@ final class InfoCommand {
     }
 
     private void statistics(Map<String, Object> lines) {
-        lines.put("total_connections_received", shared.statistics().accepted());
-        lines.put("total_commands_processed", shared.statistics().commands());
-        lines.put("rejected_connections", shared.statistics().refused());
+        shared.statistics().totals(lines);
         lines.put("evicted_keys", shared.node().evictedKeys());
         lines.put("pubsub_channels", shared.pubSub().channelCount(false));
         lines.put("pubsub_patterns", shared.pubSub().patternCount());

@@ -56,12 +56,14 @@ final class OpenConnections {
         boolean failed = loop.node().failure() != null;
         loop.access().tick();
         loop.pushes().clear();
+        loop.shared().statistics().sample(loop.node().engine().usedBytes());
         long idle = loop.shared().tuning().idleTimeoutMillis();
         for (RespConnection connection : all.toArray(RespConnection[]::new)) {
             long silence = loop.now() - connection.client().activeMillis();
             // A client that waits for the server is not idle.
             boolean waits = (connection.stops().any() && !connection.isClosing())
-                    || connection.client().isSubscriber();
+                    || connection.client().isSubscriber()
+                    || loop.shared().monitors().has(connection);
             boolean silent = idle > 0 && silence > idle && !waits;
             boolean stuck = connection.isClosing() && silence > CLOSING_MILLIS_MAX;
             // Always called, so that it notices each change once.

@@ -11,6 +11,7 @@ import io.synap.protocol.resp.DoubleText;
 import io.synap.protocol.resp.RespText;
 import io.synap.server.collection.Replies;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the replies of a batch in RESP2 or RESP3. Confined to one event loop, which has one for all its connections, since
@@ -24,6 +25,7 @@ final class Reply extends ReplyBuffer implements Replies {
     private final LargeValueBudget budget;
     private boolean resp3;
     private int errors;
+    private @Nullable CommandCounts counts;
 
     Reply(ByteBufAllocator allocator, LargeValueBudget budget) {
         super(allocator);
@@ -39,6 +41,10 @@ final class Reply extends ReplyBuffer implements Replies {
     void begin(boolean speaksResp3, long batchBytesMax) {
         resp3 = speaksResp3;
         limit(batchBytesMax);
+    }
+
+    void countErrorsIn(CommandCounts ofLoop) {
+        counts = ofLoop;
     }
 
     /** Changes the version of the protocol. */
@@ -287,6 +293,9 @@ final class Reply extends ReplyBuffer implements Replies {
     /** An error line: prefix and message. Line breaks become spaces. */
     void error(String line) {
         errors++;
+        if (counts != null) {
+            counts.error(line);
+        }
         line('-', line.replace('\r', ' ').replace('\n', ' '));
     }
 

@@ -105,6 +105,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         client.active(loop.now());
         client.received(in.readableBytes());
         loop.metrics().received(in.readableBytes());
+        loop.counts().receivedBytes += in.readableBytes();
         if (input.isEmpty() && in.isDirect() && !isBlocked()) {
             input.executeOrKeep(in);
             return;

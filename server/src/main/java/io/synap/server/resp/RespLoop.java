@@ -45,6 +45,7 @@ final class RespLoop {
     private final SyncGate gate;
     private final ReplicaGate replicas;
     private final CommandMetrics metrics;
+    private final CommandCounts counts = new CommandCounts();
     private final Reply reply;
     private final FastPath fastPath;
     private final CommandDispatcher dispatcher;
@@ -87,9 +88,10 @@ final class RespLoop {
         this.tracing = metrics.tracing();
         this.pauses = new PauseGate(shared, access, eventLoop);
         this.reply = new Reply(allocator, new LargeValueBudget(settings.largeBytesMax()));
-        this.fastPath = new FastPath(access, shared.control(), reply, metrics, settings);
+        reply.countErrorsIn(counts);
+        this.fastPath = new FastPath(access, shared.control(), reply, metrics, counts, settings);
         this.parsers = new ParserPool(settings.limits());
-        this.slow = new SlowCommandTimer(shared, settings.limits());
+        this.slow = new SlowCommandTimer(shared, settings.limits(), counts);
         this.call = new Call(this, reply, new KvCommands(access), newReceiver());
         this.commands = CommandTable.create(shared, reply, access, metrics);
         this.atomic = new AtomicCommands(this, reply);
@@ -153,6 +155,10 @@ final class RespLoop {
         return metrics;
     }
 
+    CommandCounts counts() {
+        return counts;
+    }
+
     SlowCommandTimer slow() {
         return slow;
     }
@@ -200,6 +206,7 @@ final class RespLoop {
 
     void closed(RespConnection connection) {
         pauses.forget(connection);
+        shared.monitors().end(connection);
         connection.client().release();
         if (connections.remove(connection)) {
             shared.clients().remove(connection);
@@ -210,6 +217,7 @@ final class RespLoop {
     /** The client is someone else from now on, with other rights. */
     void identified(RespConnection connection, Identity identity) {
         ClientState client = connection.client();
+        shared.monitors().end(connection);
         client.who().identity(identity, client.isSubscriber());
         fastPath.beginBatch(connection.client());
     }

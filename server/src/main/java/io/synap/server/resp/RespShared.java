@@ -23,6 +23,7 @@ final class RespShared {
     /** The same by the wall clock. */
     private final long startedWallMillis;
 
+    private final Monitors monitors = new Monitors();
     private final SlowLog slowLog = new SlowLog();
     private final WrongProtocolLog misdirected = new WrongProtocolLog();
     private final BufferBudget buffers;
@@ -63,6 +64,10 @@ final class RespShared {
 
     BufferBudget buffers() {
         return buffers;
+    }
+
+    Monitors monitors() {
+        return monitors;
     }
 
     SlowLog slowLog() {

@@ -16,16 +16,19 @@ import java.util.List;
  */
 final class SlowCommandTimer {
     private final RespShared shared;
+    private final CommandCounts counts;
     /** Parses a command of the fast path for the log. */
     private final RespParser parser;
 
     private RespTuning tuning;
     private long limitNanos;
     private long since;
+    private boolean allowsRuns;
     private int run;
     private long lastOfRun;
 
-    SlowCommandTimer(RespShared shared, RespLimits limits) {
+    SlowCommandTimer(RespShared shared, RespLimits limits, CommandCounts counts) {
+        this.counts = counts;
         this.shared = shared;
         this.parser = new RespParser(limits);
         this.tuning = shared.tuning();
@@ -35,6 +38,7 @@ final class SlowCommandTimer {
     void begin(long nanos) {
         tuning = shared.tuning();
         limitNanos = tuning.slowMicros() * 1000L;
+        allowsRuns = limitNanos != 0 && shared.monitors().isEmpty();
         since = nanos;
         run = 0;
     }
@@ -49,9 +53,9 @@ final class SlowCommandTimer {
         since -= nanos;
     }
 
-    /** Whether commands can be measured together; not if every command is logged. */
+    /** Whether commands can be measured together; not if every command is logged or monitored. */
     boolean allowsRuns() {
-        return limitNanos != 0;
+        return allowsRuns;
     }
 
     /** Adds a command to the run. */
@@ -62,6 +66,7 @@ final class SlowCommandTimer {
 
     /** Ends the current run, at the end of a batch or before a command that is measured alone. */
     void endRun(RespConnection connection, long nanos, long end) {
+        counts.fastNanos += run > 0 ? nanos - since : 0;
         if (run > 0 && isSlow(nanos - since)) {
             logRun(connection, nanos - since, end);
         }
@@ -81,6 +86,7 @@ final class SlowCommandTimer {
             return;
         }
         long nanos = System.nanoTime();
+        counts.nanos[command.index()] += nanos - since;
         // Suspended commands have not ended, and call {@link #ended} later.
         if (isSlow(nanos - since)
                 && !command.spec().hasSecrets()

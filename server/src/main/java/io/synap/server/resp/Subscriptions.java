@@ -145,6 +145,18 @@ final class Subscriptions implements Subscriber {
         }
     }
 
+    /** Sends a line of MONITOR, within the limits of messages. */
+    void send(byte[] line) {
+        if (!connection.isClosing()) {
+            if (capacity - used < line.length) {
+                grow(line.length);
+            }
+            Memory.copy(line, 0, start + used, line.length);
+            used += line.length;
+            flush();
+        }
+    }
+
     private void grow(int more) {
         ByteBuf small = gathered;
         long wanted = Math.max((long) used + more, Math.max(usual, 2L * used));

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /** The memory and processor time of the process. Confined to the scraping thread. */
-final class ProcessMetrics implements MetricSource {
+public final class ProcessMetrics implements MetricSource {
     private static final Path STATUS = Path.of("/proc/self/status");
     private static final String RESIDENT = "VmRSS:";
 
@@ -66,7 +66,7 @@ final class ProcessMetrics implements MetricSource {
     }
 
     /** The resident memory according to the operating system; 0 if unknown. */
-    static long residentBytes() {
+    public static long residentBytes() {
         try {
             String status = Files.readString(STATUS);
             int start = status.indexOf(RESIDENT) + RESIDENT.length();

@@ -33,6 +33,11 @@ final class RawConnection implements AutoCloseable {
         in = new BufferedInputStream(socket.getInputStream(), 64 * 1024);
     }
 
+    /** The port of the server. */
+    int port() {
+        return socket.getPort();
+    }
+
     static String encode(List<String> command) {
         StringBuilder text = new StringBuilder("*" + command.size() + "\r\n");
         for (String each : command) {

@@ -330,7 +330,7 @@ class RespTranscriptTest {
             assertThat(client.call("CONFIG", "SET", "timeout", "5")).isEqualTo("+OK\r\n");
             assertThat(client.call("SAVE")).isEqualTo("+OK\r\n");
             assertThat(client.call("LASTSAVE")).isEqualTo(":" + RespTestServer.SNAPSHOT_MILLIS / 1000 + "\r\n");
-            assertThat(client.call("INFO", "server")).contains("redis_version:7.0.15\r\n");
+            assertThat(client.call("INFO", "server")).contains("redis_version:7.2.4\r\n");
             assertThat(client.call("INFO")).contains("# Cluster\r\ncluster_enabled:0\r\n");
             assertThat(client.call("COMMAND", "GETKEYS", "MEMORY", "usage", "a", "SAMPLES", "1"))
                     .isEqualTo("*1\r\n$1\r\na\r\n");
