@@ -385,6 +385,16 @@ public final class NotificationRecorder {
         }
 
         @Override
+        public void fieldsExpired(long entry, boolean all) {
+            at(Entry.key(entry), Entry.keyLength(entry));
+            add(KeyEvent.HEXPIRED);
+            if (all) {
+                add(KeyEvent.DEL);
+            }
+            next.fieldsExpired(entry, all);
+        }
+
+        @Override
         public boolean isFull() {
             return next.isFull();
         }

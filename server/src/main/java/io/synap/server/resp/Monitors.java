@@ -3,7 +3,7 @@ package io.synap.server.resp;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
-import io.synap.server.command.CommandFlag;
+import io.synap.server.security.Permission;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -52,7 +52,7 @@ final class Monitors {
 
     /** Shows a command, unless it administers the server or can contain a password. */
     void show(Call call, Command command) {
-        if (command.spec().has(CommandFlag.ADMIN) || command.spec().hasSecrets()) {
+        if (command.spec().permission() == Permission.ADMIN || command.spec().hasSecrets()) {
             return;
         }
         byte[] line = line(call).getBytes(StandardCharsets.ISO_8859_1);
