@@ -87,7 +87,7 @@ public final class Engine implements StateMachine, AutoCloseable {
     /** Changes which access statistics are kept. */
     public void trackAccess(AccessTracking tracking) {
         for (Shard shard : shards) {
-            shard.lock();
+            shard.visit();
             try {
                 shard.trackAccess(tracking);
             } finally {
@@ -175,6 +175,17 @@ public final class Engine implements StateMachine, AutoCloseable {
     public long sequence(int shard) {
         Shard target = shards[shard];
         target.lock();
+        try {
+            return target.sequence();
+        } finally {
+            target.unlock();
+        }
+    }
+
+    /** As {@link #sequence}, without waiting for a long holder, whose operations are not logged yet. */
+    public long appliedSequence(int shard) {
+        Shard target = shards[shard];
+        target.visit();
         try {
             return target.sequence();
         } finally {

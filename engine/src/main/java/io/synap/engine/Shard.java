@@ -141,6 +141,12 @@ public final class Shard {
         show(0);
     }
 
+    /** As {@link #lock}, see {@link ShardLock#visit}. */
+    public void visit() {
+        lock.visit();
+        show(0);
+    }
+
     /** Selects the database for the holder of the lock. */
     public void show(int database) {
         if (database != shown) {

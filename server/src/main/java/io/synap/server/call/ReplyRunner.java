@@ -13,6 +13,7 @@ import io.synap.server.node.ReplicaGate;
 import io.synap.server.node.RequestMemory;
 import io.synap.server.node.SessionRequest;
 import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.ShardBusyException;
 import io.synap.server.node.SyncGate;
 import io.synap.server.socket.TimeSlices;
 import io.synap.server.tracing.RequestSpan;
@@ -89,6 +90,10 @@ public final class ReplyRunner {
             reply.handle();
         } catch (LogFull full) {
             if (waits(reply, this::runAgain)) {
+                return;
+            }
+        } catch (ShardBusyException busy) {
+            if (waits(reply, busy, this::runAgain)) {
                 return;
             }
         } catch (ShardAwayException away) {
@@ -182,6 +187,10 @@ public final class ReplyRunner {
             if (waits(reply, waited -> runSlice(waited, slice))) {
                 return;
             }
+        } catch (ShardBusyException busy) {
+            if (waits(reply, busy, reply.writes() ? waited -> runSlice(waited, slice) : this::runAgain)) {
+                return;
+            }
         } catch (ShardAwayException away) {
             if (reply.writes()) {
                 // The earlier slices may have changed something.
@@ -228,6 +237,14 @@ public final class ReplyRunner {
         } catch (LogFull full) {
             noteSlice(reply);
             if (waits(reply, waited -> resumePoll(waited, poll))) {
+                return true;
+            }
+        } catch (ShardBusyException busy) {
+            if (!last) {
+                // The waiter tries again.
+                throw busy;
+            }
+            if (waits(reply, busy, waited -> resumePoll(waited, poll))) {
                 return true;
             }
         } catch (ShardAwayException away) {
@@ -308,6 +325,23 @@ public final class ReplyRunner {
         Limit.LOG_BUFFER.reached();
         reply.fail(ErrorCode.OVERLOADED, NO_ROOM);
         return false;
+    }
+
+    /** Lets a reply wait for a script that holds its shard; false if it may not. The reply is an error then. */
+    private boolean waits(PendingReply reply, ShardBusyException busy, Consumer<PendingReply> resume) {
+        if (busy.isOverdue() || access.hasChanged()) {
+            fail(reply, busy);
+            return false;
+        }
+        noteSlice(reply);
+        reply.awaitsRoom(true);
+        busy.retry(
+                timers,
+                () -> loop.execute(() -> {
+                    reply.awaitsRoom(false);
+                    resume.accept(reply);
+                }));
+        return true;
     }
 
     /** Keeps the log position on which the reply depends, because other replies run before its next slice. */

@@ -24,7 +24,7 @@ final class QueueWiring implements QueueGauges {
 
     QueueWiring(Node node) {
         this.node = node;
-        this.access = node.newAccess();
+        this.access = node.newAccessForMetrics();
     }
 
     static QueueLimits limits(SynapConfig config) {

@@ -111,7 +111,7 @@ final class StreamGauges implements MetricSource {
         int read;
         do {
             read = 0;
-            shard.lock();
+            shard.visit();
             try {
                 for (Room room : shard.streams().after(after)) {
                     if (read == SLICE_ROOMS) {

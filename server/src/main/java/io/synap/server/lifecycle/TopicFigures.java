@@ -30,7 +30,7 @@ final class TopicFigures implements TopicGauges {
 
     /** Created for each scrape, because the scraping thread has no access of its own. */
     private TopicCommands commands() {
-        return new TopicCommands(node.newAccess(), TopicLimits.DEFAULTS);
+        return new TopicCommands(node.newAccessForMetrics(), TopicLimits.DEFAULTS);
     }
 
     private interface Names {

@@ -125,6 +125,13 @@ public final class Node {
         return new Access(this, new Admission(this, new Eviction(this, own, evictedKeys)));
     }
 
+    /** An access that only reads figures. It does not wait for a script that holds a shard, and can see what that has done so far. */
+    public Access newAccessForMetrics() {
+        Access access = newAccess();
+        access.visits = true;
+        return access;
+    }
+
     /** A random generator for the calling thread only, seeded by that of the node. */
     public synchronized RandomGenerator newRandom() {
         return new SplittableRandom(random.nextLong());
@@ -269,7 +276,7 @@ public final class Node {
 
     private boolean hasReady(int index, byte[] queue) {
         Shard shard = shards[index];
-        shard.locking().visit();
+        shard.visit();
         try {
             return shard.queues().hasReady(queue);
         } finally {
@@ -352,7 +359,7 @@ public final class Node {
             return agreed;
         }
         long[] executed = new long[Slots.SHARDS];
-        Arrays.setAll(executed, engine::sequence);
+        Arrays.setAll(executed, engine::appliedSequence);
         return SequenceVector.of(executed);
     }
 

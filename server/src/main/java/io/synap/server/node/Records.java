@@ -91,7 +91,7 @@ public final class Records implements AutoCloseable {
 
     private <T extends @Nullable Object> T read(int index, Function<RecordSpace, T> reader) {
         Shard shard = node.shard(index);
-        shard.locking().visit();
+        shard.visit();
         try {
             return reader.apply(shard.records());
         } finally {

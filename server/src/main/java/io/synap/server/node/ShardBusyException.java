@@ -2,23 +2,29 @@ package io.synap.server.node;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** A command needs a shard that a script holds. If the command has changed nothing, it can be executed again a moment later. */
+/** A command needs a shard that a script holds. If the command has changed nothing, it can be executed again later. */
 public final class ShardBusyException extends SynapException {
-    /** The time until the next attempt. */
-    public static final long RETRY_MILLIS = 5;
+    private static final Logger LOG = LoggerFactory.getLogger(ShardBusyException.class);
 
+    private final transient LongHolds holds;
     private final int shard;
-    private final boolean overdue;
+    private final long leftNanos;
 
-    ShardBusyException(int shard, boolean overdue) {
+    ShardBusyException(LongHolds holds, int shard, long leftNanos) {
         super(
                 ErrorCode.OVERLOADED,
                 "Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.");
+        this.holds = holds;
         this.shard = shard;
-        this.overdue = overdue;
+        this.leftNanos = leftNanos;
     }
 
     public int shard() {
@@ -27,11 +33,27 @@ public final class ShardBusyException extends SynapException {
 
     /** Whether the script has run for so long that the client gets this error instead of waiting. */
     public boolean isOverdue() {
-        return overdue;
+        return leftNanos <= 0;
     }
 
-    /** Schedules the next attempt. */
-    public static void retry(ScheduledExecutorService loop, Runnable attempt) {
-        var _ = loop.schedule(attempt, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    /** Runs the next attempt once on an event loop: when the shard is free, or when the script is overdue. */
+    public void retry(ScheduledExecutorService loop, Runnable attempt) {
+        Future<?> timer = loop.schedule(attempt, leftNanos, TimeUnit.NANOSECONDS);
+        whenFree(loop, () -> {
+            if (timer.cancel(false)) {
+                attempt.run();
+            }
+        });
+    }
+
+    /** Runs an action on an event loop when the shard is free, however long that takes. */
+    public void whenFree(Executor loop, Runnable action) {
+        holds.whenFree(shard, () -> {
+            try {
+                loop.execute(action);
+            } catch (RejectedExecutionException stopped) {
+                LOG.debug("an event loop has stopped while it waited for shard {}", shard);
+            }
+        });
     }
 }

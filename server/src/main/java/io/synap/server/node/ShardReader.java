@@ -30,6 +30,8 @@ public abstract sealed class ShardReader permits ShardHolder {
     NotificationRecorder notices;
     /** Whether the thread may wait for a shard that is held for long; an event loop may not. */
     boolean isPatient = true;
+    /** See {@link Node#newAccessForMetrics}. */
+    boolean visits;
     /** The time of the current batch. */
     long now;
 
@@ -159,7 +161,9 @@ public abstract sealed class ShardReader permits ShardHolder {
         if (unit.depth != 0) {
             unit.locks.takeMore(1L << shard.index());
         }
-        if (!shard.locking().lockUnless(isPatient ? Integer.MAX_VALUE : ShardLock.LONG)) {
+        if (visits) {
+            shard.locking().visit();
+        } else if (!shard.locking().lockUnless(isPatient ? Integer.MAX_VALUE : ShardLock.LONG)) {
             throw node.holds().busy(shard.index());
         }
         shard.show(database);

@@ -99,7 +99,7 @@ final class UnitLocks {
         for (long rest = held; rest != 0; rest &= rest - 1) {
             lock(Long.numberOfTrailingZeros(rest)).pause(longSinceNanos);
         }
-        node.holds().shards.accumulateAndGet(held, (all, own) -> all | own);
+        node.holds().hold(held);
         if (before == ShardLock.EXPANDING) {
             token.unlock();
         }
@@ -113,8 +113,13 @@ final class UnitLocks {
 
     void release() {
         if (kind == ShardLock.LONG) {
-            node.holds().shards.accumulateAndGet(held, (all, own) -> all & ~own);
+            node.holds().release(held, this::unlock);
+        } else {
+            unlock();
         }
+    }
+
+    private void unlock() {
         for (long rest = held; rest != 0; rest &= rest - 1) {
             lock(Long.numberOfTrailingZeros(rest)).release();
         }

@@ -293,6 +293,8 @@ public final class Waiters {
         private boolean woken;
 
         private boolean over;
+        /** Whether the last attempt has found its shard held by a script. The others in its line would too. */
+        private boolean isPostponed;
 
         private Waiter(Executor loop, BooleanSupplier attempt, long bytes) {
             this.loop = loop;
@@ -300,17 +302,26 @@ public final class Waiters {
             this.bytes = bytes;
         }
 
-        /** Makes an attempt at once; returns whether it has succeeded. */
+        /** Makes an attempt at once; returns whether it has succeeded. After a {@link ShardBusyException} it is repeated later. */
         public boolean tryNow() {
             if (over) {
                 return false;
             }
-            if (attempt.getAsBoolean()) {
-                // The attempt may have cancelled this waiter.
-                cancel();
-                return true;
+            isPostponed = false;
+            try {
+                if (!attempt.getAsBoolean()) {
+                    return false;
+                }
+            } catch (ShardBusyException busy) {
+                isPostponed = true;
+                if (markWoken()) {
+                    busy.whenFree(loop, this::run);
+                }
+                return false;
             }
-            return false;
+            // The attempt may have cancelled this waiter.
+            cancel();
+            return true;
         }
 
         /**
@@ -367,21 +378,24 @@ public final class Waiters {
 
         /** Schedules an attempt on the loop; returns false if one is scheduled already. Thread-safe. */
         private boolean wake() {
-            synchronized (this) {
-                if (woken) {
-                    return false;
-                }
-                woken = true;
+            boolean first = markWoken();
+            if (first) {
+                loop.execute(this::run);
             }
-            loop.execute(this::run);
-            return true;
+            return first;
+        }
+
+        private synchronized boolean markWoken() {
+            boolean first = !woken;
+            woken = true;
+            return first;
         }
 
         private void run() {
             synchronized (this) {
                 woken = false;
             }
-            if (!tryNow() && !over) {
+            if (!tryNow() && !over && !isPostponed) {
                 passOn();
             }
         }

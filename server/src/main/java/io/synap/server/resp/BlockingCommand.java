@@ -4,6 +4,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.family.Family;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.node.Access;
+import io.synap.server.node.ShardBusyException;
 import io.synap.server.node.Waiters;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -57,9 +58,14 @@ final class BlockingCommand {
         }
         BlockingCommand blocking = new BlockingCommand(call, kind, false, names, attempt);
         // A message may have arrived before the waiter was added.
-        if (attempt.answer(call.reply(), false)) {
+        try {
+            if (attempt.answer(call.reply(), false)) {
+                blocking.waiter.cancel();
+                return;
+            }
+        } catch (SynapException refused) {
             blocking.waiter.cancel();
-            return;
+            throw refused;
         }
         blocking.suspend(timeoutMillis);
     }
@@ -84,6 +90,9 @@ final class BlockingCommand {
     private static void answerLast(Attempt attempt, Reply reply) {
         try {
             var _ = attempt.answer(reply, true);
+        } catch (ShardBusyException busy) {
+            reply.rewind();
+            reply.nullArray();
         } catch (SynapException error) {
             reply.rewind();
             reply.error(error);

@@ -163,7 +163,7 @@ final class CommandDispatcher {
             if (call.hasProgress()) {
                 connection.input().postpone(call.progress());
             }
-            connection.stops().awaitScript();
+            connection.stops().awaitScript(busy);
             return false;
         } catch (ShardAwayException away) {
             shards.ensureWaits(command.spec().keys(), arguments, call.hasProgress(), away);
@@ -238,7 +238,7 @@ final class CommandDispatcher {
             throw call.arity();
         }
         ClientState client = connection.client();
-        if (!connection.stops().takeRepeated() && connection.input().progress() == null) {
+        if (connection.input().progress() == null) {
             control.check(command.spec(), client);
         } else {
             control.checkAgain(command.spec(), client);

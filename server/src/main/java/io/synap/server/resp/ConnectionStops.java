@@ -36,7 +36,6 @@ final class ConnectionStops {
     private final EventExecutor eventLoop;
     private int reasons;
     private boolean yielded;
-    private boolean repeated;
     private volatile @Nullable Suspension suspension;
 
     ConnectionStops(RespConnection connection, EventExecutor eventLoop) {
@@ -78,18 +77,9 @@ final class ConnectionStops {
         var _ = eventLoop.schedule(() -> resumeAfter(AWAITING_SHARD), Leadership.LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** A script holds a shard of the next command, which has passed access control. */
-    void awaitScript() {
+    void awaitScript(ShardBusyException busy) {
         add(AWAITING_SHARD);
-        repeated = true;
-        ShardBusyException.retry(eventLoop, () -> resumeAfter(AWAITING_SHARD));
-    }
-
-    /** Whether the command is executed again after {@link #awaitScript}. */
-    boolean takeRepeated() {
-        boolean was = repeated;
-        repeated = false;
-        return was;
+        busy.retry(eventLoop, () -> resumeAfter(AWAITING_SHARD));
     }
 
     void awaitTurn() {

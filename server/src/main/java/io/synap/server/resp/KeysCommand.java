@@ -70,7 +70,7 @@ final class KeysCommand {
                 Objects.requireNonNull(suspension).complete(0, reply -> reply.error(busy));
             } else {
                 awaited = Math.max(awaited, loop.access().takeAwaited());
-                ShardBusyException.retry(loop.eventLoop(), this::slice);
+                busy.retry(loop.eventLoop(), this::slice);
             }
             return;
         } catch (Throwable fault) {

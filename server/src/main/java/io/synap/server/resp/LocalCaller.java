@@ -7,6 +7,7 @@ import io.synap.server.call.LogFull;
 import io.synap.server.node.Access;
 import io.synap.server.node.RequestMemory;
 import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.ShardBusyException;
 import io.synap.server.socket.TimeSlices;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -102,6 +103,12 @@ final class LocalCaller implements Caller {
         access.beginCommand();
         try {
             step.run();
+        } catch (ShardBusyException busy) {
+            if (busy.isOverdue()) {
+                failed(busy);
+            } else {
+                busy.retry(loop.eventLoop(), () -> later(step));
+            }
         } catch (RuntimeException wrong) {
             failed(wrong);
         } finally {

@@ -3,6 +3,7 @@ package io.synap.server.resp;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.server.node.ShardBusyException;
 import io.synap.server.relay.Tunnel;
 import io.synap.server.socket.HalfCloseHandler;
 import io.synap.server.socket.TimeSlices;
@@ -242,6 +243,9 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         try {
             beginBatch();
             done = loop.answer(this, awaited, attempt);
+        } catch (ShardBusyException busy) {
+            // The waiter tries again.
+            throw busy;
         } catch (Throwable fault) {
             failed(fault);
             return true;

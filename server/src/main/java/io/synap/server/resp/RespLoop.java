@@ -12,6 +12,7 @@ import io.synap.server.logging.LoggedRequest;
 import io.synap.server.node.Access;
 import io.synap.server.node.Node;
 import io.synap.server.node.ReplicaGate;
+import io.synap.server.node.ShardBusyException;
 import io.synap.server.node.SyncGate;
 import io.synap.server.pubsub.PubSubLoop;
 import io.synap.server.queue.QueueCommands;
@@ -361,6 +362,8 @@ final class RespLoop {
             boolean answered;
             try {
                 answered = attempt.answer(reply, false);
+            } catch (ShardBusyException busy) {
+                throw busy;
             } catch (SynapException error) {
                 reply.rewind();
                 reply.error(error);

@@ -107,7 +107,7 @@ final class SlicedRead {
         } catch (ShardAwayException | ShardBusyException away) {
             if (away instanceof ShardBusyException busy && !busy.isOverdue()) {
                 awaited = Math.max(awaited, loop.access().takeAwaited());
-                ShardBusyException.retry(loop.eventLoop(), this::turn);
+                busy.retry(loop.eventLoop(), this::turn);
                 return;
             }
             discard();

@@ -158,7 +158,7 @@ public final class LogService implements AutoCloseable {
     private boolean hasProjects() {
         NativeText name = new NativeText().set(Catalogue.ROOM);
         Shard shard = node.engine().shard(SHARD);
-        shard.lock();
+        shard.visit();
         try {
             return shard.streams().find(name.address(), name.length()) != null;
         } finally {

@@ -20,6 +20,7 @@ import io.synap.server.node.Access;
 import io.synap.server.node.Deliveries;
 import io.synap.server.node.Deliveries.Delivery;
 import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.ShardBusyException;
 import io.synap.server.node.ShardWatches;
 import io.synap.server.node.Waiters;
 import io.synap.server.queue.MessageCopies;
@@ -134,6 +135,8 @@ final class QueueSubscription implements LiveSubscription {
                     access().waiters().add(Family.Kind.QUEUE, List.of(queue), outlet.loop(), this::receive);
             inLine = waiter;
             waiter.requeue();
+        } catch (ShardBusyException busy) {
+            busy.whenFree(outlet.loop(), this::resume);
         } catch (SynapException refused) {
             end(refused);
         }
@@ -175,6 +178,9 @@ final class QueueSubscription implements LiveSubscription {
             }
         } catch (LogFull full) {
             waitForLog();
+        } catch (ShardBusyException busy) {
+            // The waiter tries again.
+            throw busy;
         } catch (SynapException refused) {
             end(refused);
         } catch (RuntimeException fault) {
@@ -252,6 +258,9 @@ final class QueueSubscription implements LiveSubscription {
                     deadlines[i - from] = deadline(found, all.get(i));
                 }
             });
+        } catch (ShardBusyException busy) {
+            busy.whenFree(outlet.loop(), () -> check(all, from, earliest));
+            return;
         } catch (SynapException refused) {
             end(refused);
             return;

@@ -4,6 +4,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.family.Family;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.ShardBusyException;
 import io.synap.server.node.Waiters;
 import io.synap.server.socket.TimeSlices;
 import java.util.ArrayList;
@@ -44,6 +45,7 @@ final class RoomTail {
     private long position;
     private long restsUntilNanos = System.nanoTime();
     private boolean resting;
+    private boolean awaitsScript;
     private boolean ended;
 
     /** @throws io.synap.protocol.error.SynapException OVERLOADED when there are too many waiters */
@@ -115,18 +117,29 @@ final class RoomTail {
         }
     }
 
-    /** Reads a slice into the reader. Returns false, and ends all subscriptions, if the room is not here any more. */
+    /** Reads a slice into the reader. Returns false, and ends all subscriptions, if the room is not here any more. It also returns false while a script holds the shard; all subscriptions are resumed after that. */
     boolean read(long from, int most) {
         try {
             if (reader.read(name, label, from, most)) {
                 return true;
             }
             gone();
+        } catch (ShardBusyException busy) {
+            if (!awaitsScript) {
+                awaitsScript = true;
+                busy.whenFree(loop, this::afterScript);
+            }
         } catch (ShardAwayException away) {
             end();
             List.copyOf(all).forEach(each -> each.end(away));
         }
         return false;
+    }
+
+    private void afterScript() {
+        awaitsScript = false;
+        turn();
+        List.copyOf(all).forEach(RoomSubscription::resume);
     }
 
     private void deliver(long awaited) {
