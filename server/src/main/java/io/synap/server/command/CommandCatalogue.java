@@ -17,6 +17,7 @@ public final class CommandCatalogue {
                     HashCatalogue.ALL,
                     SetCatalogue.ALL,
                     ListCatalogue.ALL,
+                    BitCatalogue.ALL,
                     StreamCatalogue.ALL,
                     TopicCatalogue.ALL,
                     QueueCatalogue.ALL,

@@ -4,6 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.collection.CollectionCommands;
+import io.synap.server.collection.bits.BitCommands;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandFlag;
 import io.synap.server.command.CommandSpec;
@@ -30,9 +31,10 @@ final class CommandTable {
         new LimitCommands().register(table);
         new KeyCommands(rooms, new TopicCommands(access, TopicLimits.DEFAULTS)).register(table);
         new KeyspaceCommands(shared.node().newRandom()).register(table);
-        CollectionCommands.register(
-                (name, handler) -> table.add(name, call -> call.executeOrContinue(handler)),
-                shared.node().newRandom());
+        CollectionCommands.Table collections =
+                (name, handler) -> table.add(name, call -> call.executeOrContinue(handler));
+        CollectionCommands.register(collections, shared.node().newRandom());
+        BitCommands.register(collections);
         new ObjectCommands().register(table);
         addRooms(table, shared, rooms, metrics);
         new QueueAdminCommands().register(table);

@@ -9,6 +9,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.resp.DoubleText;
 import io.synap.protocol.resp.RespText;
+import io.synap.server.collection.PrefixedException;
 import io.synap.server.collection.Replies;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -283,7 +284,7 @@ final class Reply extends ReplyBuffer implements Replies {
     }
 
     void error(SynapException error) {
-        error(error.code().respPrefix() + " " + error.getMessage());
+        error(PrefixedException.prefixOf(error) + " " + error.getMessage());
     }
 
     void error(ErrorCode code) {

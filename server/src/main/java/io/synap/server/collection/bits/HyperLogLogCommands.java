@@ -1,0 +1,105 @@
+package io.synap.server.collection.bits;
+
+import io.synap.server.collection.CollectionKeys;
+import io.synap.server.collection.Request;
+import io.synap.server.notify.KeyEvent;
+import java.util.Arrays;
+
+/** PFADD, PFCOUNT and PFMERGE. Confined to one event loop. */
+final class HyperLogLogCommands {
+
+    /** Up to this many changed registers of a dense HyperLogLog are logged one by one. */
+    private static final int PATCHES_MAX = 64;
+
+    private final HyperLogLog sketch = new HyperLogLog();
+    private final byte[] maxima = new byte[HyperLogLog.REGISTERS];
+    private final int[] changed = new int[PATCHES_MAX];
+
+    /** In a unit. */
+    void add(Request request) {
+        long entry = Strings.find(request, 1);
+        sketch.load(entry);
+        boolean wasDense = sketch.isDense();
+        int changes = 0;
+        for (int i = 2; i < request.count(); i++) {
+            long hash = Cardinality.hash(request.address(i), request.length(i));
+            if (sketch.raise(Cardinality.register(hash), Cardinality.rank(hash))) {
+                changed[changes++ % PATCHES_MAX] = Cardinality.register(hash);
+            }
+        }
+        if (wasDense && changes <= PATCHES_MAX) {
+            for (int i = 0; i < changes; i++) {
+                patch(request, i == 0 ? KeyEvent.PFADD : KeyEvent.NONE, HyperLogLog.denseOffset(changed[i]), 2);
+            }
+            if (changes > 0 && sketch.outdate()) {
+                patch(request, KeyEvent.NONE, HyperLogLog.OUTDATED_AT, 1);
+            }
+        } else if (changes > 0 || entry == 0) {
+            store(request);
+        }
+        request.reply().integer(changes > 0 || entry == 0);
+    }
+
+    private void patch(Request request, KeyEvent event, int offset, int length) {
+        Strings.patch(request, 1, event, offset, sketch.address() + offset, length);
+    }
+
+    private void store(Request request) {
+        var _ = sketch.outdate();
+        Strings.set(request, 1, KeyEvent.PFADD, sketch.address(), sketch.length(), true);
+    }
+
+    /** Unlike Redis it does not store the count, so that a read changes nothing. */
+    void count(Request request) {
+        begin(request);
+        try {
+            long entry = request.count() == 2 ? Strings.find(request, 1) : 0;
+            long count = entry == 0 ? -1 : sketch.storedCount(entry);
+            if (count < 0) {
+                var _ = unite(request);
+                count = Cardinality.estimate(maxima);
+            }
+            request.reply().integer(count);
+        } finally {
+            request.access().commit();
+        }
+    }
+
+    void merge(Request request) {
+        begin(request);
+        try {
+            boolean isAnyDense = unite(request);
+            sketch.load(Strings.find(request, 1));
+            if (isAnyDense) {
+                sketch.makeDense();
+            }
+            for (int i = 0; i < maxima.length; i++) {
+                var _ = sketch.raise(i, maxima[i]);
+            }
+            store(request);
+            request.reply().ok();
+        } finally {
+            request.access().commit();
+        }
+    }
+
+    private static void begin(Request request) {
+        BitCommands.ensureFewKeys(request.count() - 1);
+        request.access().begin(CollectionKeys.shards(request, 1, request.count() - 1));
+    }
+
+    /** Calculates the maxima of the registers of all keys. Returns whether one of the keys is dense. */
+    private boolean unite(Request request) {
+        Arrays.fill(maxima, (byte) 0);
+        boolean isAnyDense = false;
+        for (int key = 1; key < request.count(); key++) {
+            long entry = Strings.read(request, key);
+            if (entry != 0) {
+                sketch.load(entry);
+                sketch.addTo(maxima);
+                isAnyDense |= sketch.isDense();
+            }
+        }
+        return isAnyDense;
+    }
+}
