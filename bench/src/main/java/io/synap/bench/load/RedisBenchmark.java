@@ -5,6 +5,7 @@ import io.synap.bench.system.MeasurementException;
 import io.synap.bench.system.Tools;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -37,6 +38,20 @@ public final class RedisBenchmark {
         List<String> output = children.start(new ProcessBuilder(command(port, operation, pipeline, count)))
                 .awaitSuccess("redis-benchmark", TIMEOUT);
         return parseRate(output, operation);
+    }
+
+    /** As {@link #run}, for any command. redis-benchmark replaces {@code __rand_int__} with a number of the key space. */
+    public double runCommand(int port, List<String> words, int pipeline, long count)
+            throws IOException, InterruptedException {
+        List<String> line = new ArrayList<>(command(port, words.getFirst(), pipeline, count));
+        line.addAll(words);
+        List<String> output = children.start(new ProcessBuilder(line)).awaitSuccess("redis-benchmark", TIMEOUT);
+        // The title is the command, which can contain commas.
+        return parseRate(
+                output.stream()
+                        .map(each -> each.replace(String.join(" ", words), "command"))
+                        .toList(),
+                "command");
     }
 
     List<String> command(int port, String operation, int pipeline, long count) {

@@ -44,7 +44,8 @@ public final class Rows {
                 new MemoryRow(),
                 new HttpRow(),
                 new RestartRow(),
-                new SnapshotRow()));
+                new SnapshotRow(),
+                new CollectionsRow()));
     }
 
     /** The rows of {@code bench queue}; the first entrant is Synap. */

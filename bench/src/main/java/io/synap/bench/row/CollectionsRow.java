@@ -1,0 +1,123 @@
+package io.synap.bench.row;
+
+import io.synap.bench.load.RedisBenchmark;
+import io.synap.bench.report.Better;
+import io.synap.bench.report.Figure;
+import io.synap.bench.report.RowResult;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.Persistence;
+import io.synap.bench.system.MeasurementException;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** Throughput and CPU time of collections and scripts, and the memory of many small collections. Confined to the measuring thread. */
+final class CollectionsRow implements Row {
+    private static final int PIPELINE = 16;
+    private static final long COUNT = 1_000_000;
+    private static final int BATCH = 1_000;
+
+    /** As redis-benchmark's own tests, each command has one large key. */
+    private static final List<List<String>> COMMANDS = List.of(
+            List.of("HSET", "hash", "field:__rand_int__", "value"),
+            List.of("LPUSH", "list", "value"),
+            List.of("SADD", "set", "member:__rand_int__"),
+            List.of("ZADD", "zset", "__rand_int__", "member:__rand_int__"),
+            List.of("ZRANGE", "zset", "0", "9"),
+            List.of("EVAL", "return redis.call('INCR', KEYS[1])", "1", "counter:__rand_int__"));
+
+    /** Each creates a collection with five items; # is its number. */
+    private static final List<String> SMALL = List.of(
+            "HSET hash:# name user# email user#@example.com city Lisbon visits # plan free",
+            "SADD set:# red# green# blue# black# white#",
+            "ZADD zset:# 1 red# 2 green# 3 blue# 4 black# # white#",
+            "RPUSH list:# red# green# blue# black# white#");
+
+    @Override
+    public String name() {
+        return "collections";
+    }
+
+    @Override
+    public Optional<String> obstacle(Stage stage) {
+        return RedisBenchmark.obstacle();
+    }
+
+    @Override
+    public RowResult.Measured measure(Stage stage) throws IOException, InterruptedException {
+        Samples samples = new Samples();
+        List<Figure> figures = new ArrayList<>();
+        long count = stage.settings().count(COUNT);
+        try (Contestants contestants = stage.start(Persistence.NONE)) {
+            for (List<String> command : COMMANDS) {
+                String id = "collections." + command.getFirst().toLowerCase(Locale.ROOT);
+                // The first round fills the key and warms up.
+                for (int round = 0; round <= stage.settings().rounds(); round++) {
+                    for (BenchServer server : contestants.all()) {
+                        run(stage, server, command, id, round == 0 ? new Samples() : samples);
+                    }
+                }
+                String title = command.getFirst() + ", pipeline " + PIPELINE;
+                figures.add(samples.figure(id + ".throughput", title, "op/s", Better.HIGHER));
+                figures.add(samples.figure(id + ".cpu", title, "µs CPU/op", Better.LOWER));
+            }
+        }
+        try (Contestants contestants = stage.start(Persistence.NONE)) {
+            for (String command : SMALL) {
+                String type = command.substring(command.indexOf(' ') + 1, command.indexOf(':'));
+                for (BenchServer server : contestants.all()) {
+                    long before = server.residentKib();
+                    fill(server, command, count);
+                    samples.add(server.name(), "collections.memory." + type, (server.residentKib() - before) / 1024.0);
+                }
+                String title = String.format(Locale.ROOT, "growth by %,d keys of the type %s", count, type);
+                figures.add(samples.figure("collections.memory." + type, title, "MiB", Better.LOWER));
+            }
+            for (BenchServer server : contestants.all()) {
+                samples.add(server.name(), "collections.memory", server.residentKib() / 1024.0);
+            }
+            figures.add(samples.figure("collections.memory", "resident with all of these", "MiB", Better.LOWER));
+        }
+        return new RowResult.Measured(name(), figures, List.of());
+    }
+
+    private static void run(Stage stage, BenchServer server, List<String> command, String id, Samples samples)
+            throws IOException, InterruptedException {
+        long count = stage.settings().count(COUNT);
+        long cpuBefore = server.cpuMicros();
+        double rate = new RedisBenchmark(stage.children(), stage.settings().clients())
+                .runCommand(server.port(), command, PIPELINE, count);
+        double cpu = (double) (server.cpuMicros() - cpuBefore) / count;
+        samples.add(server.name(), id + ".throughput", rate);
+        samples.add(server.name(), id + ".cpu", cpu);
+        stage.say(String.format(
+                Locale.ROOT, "%-5s %s: %,.0f/s, %.3f µs CPU", server.name(), command.getFirst(), rate, cpu));
+    }
+
+    private static void fill(BenchServer server, String command, long count) throws IOException {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
+                BufferedReader in =
+                        new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII))) {
+            for (long first = 0; first < count; first += BATCH) {
+                StringBuilder requests = new StringBuilder();
+                for (long key = first; key < first + BATCH; key++) {
+                    requests.append(command.replace("#", Long.toString(key))).append("\r\n");
+                }
+                socket.getOutputStream().write(requests.toString().getBytes(StandardCharsets.US_ASCII));
+                for (int i = 0; i < BATCH; i++) {
+                    String reply = in.readLine();
+                    if (!":5".equals(reply)) {
+                        throw new MeasurementException(server.name() + " answers " + reply + " to " + command);
+                    }
+                }
+            }
+        }
+    }
+}
