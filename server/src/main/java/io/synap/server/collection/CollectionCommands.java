@@ -1,7 +1,5 @@
 package io.synap.server.collection;
 
-import java.util.random.RandomGenerator;
-
 /** The handlers of this package. */
 public final class CollectionCommands {
 
@@ -18,8 +16,7 @@ public final class CollectionCommands {
     private CollectionCommands() {}
 
     /** Creates the handlers for one thread. */
-    public static void register(Table table, RandomGenerator random) {
-        CollectionKeys keys = new CollectionKeys(random);
+    public static void register(Table table, CollectionKeys keys) {
         new HashCommands(keys).register(table);
         new FieldDeadlines(keys).register(table);
         new SetCommands(keys).register(table);

@@ -72,8 +72,12 @@ public final class CollectionKeys {
 
     /** As {@link #open(Request, int, ValueType)}, for the entry of a collection, or 0. */
     public Items open(Request request, int key, long entry) {
-        Access access = request.access();
-        return items.open(access.shard(Slots.shardOf(request.address(key), request.length(key))), entry, access.now());
+        return openAt(request.access(), Slots.shardOf(request.address(key), request.length(key)), entry);
+    }
+
+    /** As {@link #open(Request, int, long)}, for an entry of this shard. */
+    public Items openAt(Access access, int shard, long entry) {
+        return items.open(access.shard(shard), entry, access.now());
     }
 
     /** As {@link #open(Request, int, ValueType)}, for a command that only reads: an absent key counts as a miss. */

@@ -35,6 +35,11 @@ public final class Members implements AutoCloseable {
 
     /** @throws SynapException LIMIT_REACHED */
     public void add(long address, int length) {
+        Memory.copy(address, append(length), length);
+    }
+
+    /** As {@link #add}; returns where the caller writes the bytes. */
+    public long append(int length) {
         long needed = end + Integer.BYTES + length;
         if (needed > capacity) {
             long grown = Math.max(needed, capacity + capacity / 2 + BYTES_MIN);
@@ -45,9 +50,9 @@ public final class Members implements AutoCloseable {
             capacity = grown;
         }
         Memory.putInt(data + end, length);
-        Memory.copy(address, data + end + Integer.BYTES, length);
         end = needed;
         size++;
+        return data + end - length;
     }
 
     /** As {@link #add}, unless this method has added an equal one; returns whether it is added. */
@@ -67,7 +72,13 @@ public final class Members implements AutoCloseable {
 
     /** Whether {@link #addIfAbsent} has added it. */
     public boolean contains(long address, int length) {
-        return slots > 0 && Memory.getLong(slot((int) KeyHash.hash(address, length, SEED), address, length)) != 0;
+        return find(address, length) != 0;
+    }
+
+    /** The address of the equal member that {@link #addIfAbsent} has added; 0 if there is none. */
+    public long find(long address, int length) {
+        long held = slots == 0 ? 0 : Memory.getLong(slot((int) KeyHash.hash(address, length, SEED), address, length));
+        return held == 0 ? 0 : data + (int) held;
     }
 
     /** The slot with the member, or the free one for it. The length -1 finds a free one. */
@@ -114,7 +125,8 @@ public final class Members implements AutoCloseable {
         return member + length(member) + Integer.BYTES;
     }
 
-    private static long allocate(long bytes) {
+    /** Memory that counts towards the limit until it is given to {@link #free}. */
+    public static long allocate(long bytes) {
         if (USED.addAndGet(bytes) > BYTES_MAX) {
             USED.addAndGet(-bytes);
             throw new SynapException(
@@ -124,7 +136,7 @@ public final class Members implements AutoCloseable {
         return NativeHeap.allocate(bytes);
     }
 
-    private static void free(long address, long bytes) {
+    public static void free(long address, long bytes) {
         if (bytes > 0) {
             NativeHeap.free(address);
             USED.addAndGet(-bytes);

@@ -2,6 +2,7 @@ package io.synap.server.collection;
 
 import io.synap.engine.family.Outcome;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.node.Access;
 import io.synap.server.node.Waiters;
@@ -33,6 +34,12 @@ public interface Request {
      * @throws SynapException KEY_TOO_LARGE, or NO_PERMISSION if the client may not use it in this command
      */
     long key(int index);
+
+    /** @throws SynapException NO_PERMISSION if the client may not read this key, which need not be an argument */
+    void requireReadable(NativeRange key);
+
+    /** An argument as a range; valid until the next call. */
+    NativeRange argument(int index);
 
     /** Whether an argument is this word, in any case. */
     boolean is(int index, String upper);

@@ -16,6 +16,8 @@ public final class CommandCatalogue {
                     KeyCatalogue.ALL,
                     HashCatalogue.ALL,
                     SetCatalogue.ALL,
+                    SortedSetCatalogue.ALL,
+                    GeoCatalogue.ALL,
                     ListCatalogue.ALL,
                     BitCatalogue.ALL,
                     StreamCatalogue.ALL,

@@ -188,7 +188,8 @@ final class Call implements Request {
         return arguments.length(index);
     }
 
-    NativeRange argument(int index) {
+    @Override
+    public NativeRange argument(int index) {
         return index < REUSED_ARGUMENTS ? reused[index] : new Argument(index);
     }
 
@@ -252,6 +253,11 @@ final class Call implements Request {
             throw new SynapException(ErrorCode.KEY_TOO_LARGE);
         }
         return arguments.address(index);
+    }
+
+    @Override
+    public void requireReadable(NativeRange key) {
+        allowed.rights().require(Domain.KV, Permission.READ, key);
     }
 
     /** A 64-bit integer. Throws NOT_INTEGER if the argument is not one. */

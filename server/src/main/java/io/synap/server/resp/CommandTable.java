@@ -4,7 +4,9 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.collection.CollectionCommands;
+import io.synap.server.collection.CollectionKeys;
 import io.synap.server.collection.bits.BitCommands;
+import io.synap.server.collection.sorted.SortedSetCommands;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandFlag;
 import io.synap.server.command.CommandSpec;
@@ -33,8 +35,10 @@ final class CommandTable {
         new KeyspaceCommands(shared.node().newRandom()).register(table);
         CollectionCommands.Table collections =
                 (name, handler) -> table.add(name, call -> call.executeOrContinue(handler));
-        CollectionCommands.register(collections, shared.node().newRandom());
         BitCommands.register(collections);
+        CollectionKeys keys = new CollectionKeys(shared.node().newRandom());
+        CollectionCommands.register(collections, keys);
+        SortedSetCommands.register(collections, keys);
         new ObjectCommands().register(table);
         addRooms(table, shared, rooms, metrics);
         new QueueAdminCommands().register(table);

@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
  * once filled.
  */
 final class NameTable<T> {
-    private static final int NAME_BYTES_MAX = 16;
-    private static final int SLOTS = 512;
-    private final long[] words = new long[SLOTS * 2];
+    private static final int NAME_BYTES_MAX = 24;
+    private static final int SLOTS = 1024;
+    private final long[] words = new long[SLOTS * 3];
     private final @Nullable Object[] values = new @Nullable Object[SLOTS];
     private int count;
 
-    /** Adds a name in upper case, of 1 to 16 letters. */
+    /** Adds a name in upper case, of 1 to 24 letters. */
     void put(String name, T value) {
         if (name.isEmpty() || name.length() > NAME_BYTES_MAX || ++count > SLOTS / 2) {
             throw new IllegalArgumentException("cannot take the name " + name);
@@ -26,8 +26,9 @@ final class NameTable<T> {
         while (values[slot] != null) {
             slot = slot + 1 & SLOTS - 1;
         }
-        words[2 * slot] = first;
-        words[2 * slot + 1] = second;
+        words[3 * slot] = first;
+        words[3 * slot + 1] = second;
+        words[3 * slot + 2] = word(name, 16);
         values[slot] = value;
     }
 
@@ -39,21 +40,21 @@ final class NameTable<T> {
             return null;
         }
         long first = word(address, Math.min(length, 8));
-        long second = length > 8 ? word(address + 8, length - 8) : 0;
-        return get(first, second);
+        long second = length > 8 ? word(address + 8, Math.min(length - 8, 8)) : 0;
+        return get(first, second, length > 16 ? word(address + 16, length - 16) : 0);
     }
 
     /** The value of a name in upper case, or null. */
     @Nullable
     T get(String name) {
-        return get(word(name, 0), word(name, 8));
+        return get(word(name, 0), word(name, 8), word(name, 16));
     }
 
     @SuppressWarnings("unchecked")
-    private @Nullable T get(long first, long second) {
+    private @Nullable T get(long first, long second, long third) {
         int slot = slot(first, second);
         while (values[slot] != null) {
-            if (words[2 * slot] == first && words[2 * slot + 1] == second) {
+            if (words[3 * slot] == first && words[3 * slot + 1] == second && words[3 * slot + 2] == third) {
                 return (T) values[slot];
             }
             slot = slot + 1 & SLOTS - 1;
@@ -80,6 +81,6 @@ final class NameTable<T> {
 
     private static int slot(long first, long second) {
         long mixed = (first ^ second * 31) * 0x9E3779B97F4A7C15L;
-        return (int) (mixed >>> 55);
+        return (int) (mixed >>> 54);
     }
 }

@@ -1,0 +1,151 @@
+package io.synap.server.collection.sorted;
+
+import static io.synap.protocol.operation.ValueType.SORTED_SET;
+
+import io.synap.engine.collection.Items;
+import io.synap.engine.kv.Entry;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.CollectionWriter;
+import io.synap.protocol.operation.ValueType;
+import io.synap.server.collection.Calculation;
+import io.synap.server.collection.CollectionKeys;
+import io.synap.server.collection.Elements;
+import io.synap.server.collection.Members;
+import io.synap.server.collection.Replies;
+import io.synap.server.collection.Request;
+import io.synap.server.notify.KeyEvent;
+import java.util.List;
+import java.util.function.LongToDoubleFunction;
+import java.util.function.ObjLongConsumer;
+
+/** A command that collects rows from its sources and sorts them. Confined to one event loop; an instance is one command. */
+abstract class Ordering extends Calculation {
+    /** A result is stored in one step, under the lock of its shard. */
+    private static final int STORED_MEMBERS_MAX = 1_000_000;
+
+    private static final int STORED_BYTES_MAX = 128 << 20;
+
+    /** A longer reply is written as its client reads it. */
+    private static final int REPLIED_AT_ONCE_MAX = 128;
+
+    SortBuffer rows = new SortBuffer();
+    List<Items> sources = List.of();
+
+    private boolean started;
+    private boolean collected;
+
+    Ordering(CollectionKeys keys, int firstKey, int lastKey, int destination) {
+        super(keys, SORTED_SET, firstKey, lastKey, destination);
+    }
+
+    /** Prepares to read the {@link #sources}, also a second time. */
+    abstract void begin(Request request);
+
+    /** Adds some rows, and returns whether all are there. */
+    abstract boolean collect(Request request);
+
+    /** Does a step of what follows, and returns whether it was the last. */
+    abstract boolean sort(Request request);
+
+    @Override
+    protected final void start(List<Items> retained) {
+        sources = retained;
+        rows.close();
+        rows = new SortBuffer();
+        started = false;
+        collected = false;
+    }
+
+    @Override
+    protected boolean advance(Request request) {
+        if (!started) {
+            started = true;
+            begin(request);
+        }
+        collected = collected || collect(request);
+        return collected && sort(request);
+    }
+
+    /** The type of a key whose shard the unit holds; an absent key counts as a sorted set. */
+    static ValueType typeOf(Request request, int key) {
+        long entry = request.access().findLocked(request.key(key), request.length(key));
+        return entry == 0 ? SORTED_SET : Entry.type(entry);
+    }
+
+    /** Ends the reply with the first rows. */
+    void reply(Request request, int count, ObjLongConsumer<Replies> format) {
+        SortBuffer replied = rows;
+        rows = new SortBuffer();
+        Elements elements = new Elements() {
+            private int written;
+
+            @Override
+            public boolean writeNext(Replies reply) {
+                if (written == count) {
+                    return false;
+                }
+                format.accept(reply, replied.row(written++));
+                return true;
+            }
+
+            @Override
+            public void close() {
+                replied.close();
+            }
+        };
+        if (count > REPLIED_AT_ONCE_MAX) {
+            request.stream(elements);
+        } else {
+            elements.writeAll(request.reply());
+        }
+    }
+
+    /** Replaces a key with the first rows, and replies with their number. */
+    void store(Request request, int key, KeyEvent event, int count, LongToDoubleFunction score) {
+        CollectionWriter out = replace(keys, request, key, SORTED_SET, count);
+        for (int place = 0; place < count; place++) {
+            long row = rows.row(place);
+            add(out, row, Members.length(row)).score(SortedSetCommands.stored(score.applyAsDouble(row)));
+        }
+        write(request, out, event, count);
+    }
+
+    /** Starts the operation that stores a result; {@link #add} and {@link #write} follow. */
+    static CollectionWriter replace(CollectionKeys keys, Request request, int key, ValueType type, long count) {
+        checkStored(count);
+        return keys.writer().replace(type, request.key(key), request.length(key), 0, 0);
+    }
+
+    static CollectionWriter add(CollectionWriter out, long member, int length) {
+        if (out.itemBytes() + length > STORED_BYTES_MAX) {
+            throw tooLarge();
+        }
+        return out.member(member, length);
+    }
+
+    static void write(Request request, CollectionWriter out, KeyEvent event, long count) {
+        var _ = CollectionKeys.write(request, count == 0 ? KeyEvent.DEL : event, out.end());
+        request.reply().integer(count);
+    }
+
+    /** @throws SynapException LIMIT_REACHED if a result with so many members cannot be stored */
+    static void checkStored(long count) {
+        if (count > STORED_MEMBERS_MAX) {
+            throw tooLarge();
+        }
+    }
+
+    private static SynapException tooLarge() {
+        return new SynapException(
+                ErrorCode.LIMIT_REACHED,
+                "a command can store at most " + STORED_MEMBERS_MAX + " members with " + (STORED_BYTES_MAX >> 20)
+                        + " MiB");
+    }
+
+    @Override
+    public void close() {
+        rows.close();
+        super.close();
+    }
+}

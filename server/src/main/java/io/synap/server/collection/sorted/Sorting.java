@@ -1,0 +1,231 @@
+package io.synap.server.collection.sorted;
+
+import static io.synap.protocol.operation.ValueType.SORTED_SET;
+
+import io.synap.engine.collection.Items;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.Memory;
+import io.synap.protocol.operation.CollectionWriter;
+import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.resp.DoubleText;
+import io.synap.server.collection.Arguments;
+import io.synap.server.collection.CollectionCommands;
+import io.synap.server.collection.CollectionKeys;
+import io.synap.server.collection.Members;
+import io.synap.server.collection.Request;
+import io.synap.server.notify.KeyEvent;
+import io.synap.server.value.NativeText;
+import java.util.ArrayList;
+import java.util.List;
+
+/** SORT and SORT_RO. Confined to one event loop; an instance is one command. */
+final class Sorting extends Ordering {
+    /** A command with no more elements and lookups runs in one step, so that it reads all keys at the same moment. */
+    private static final int ATOMIC_VALUES_MAX = 4096;
+
+    private static final int PATTERNS_MAX = 1024;
+
+    private final Options options;
+    private final NativeText name;
+    private final SortPattern.Found weigh = this::weigh;
+    private final SortPattern.Found keep = this::keep;
+
+    /** The result. Each value follows one byte; a missing one is empty. */
+    private Members values = new Members();
+
+    private SortPattern by = SortPattern.ELEMENT;
+    private boolean sorts;
+    private boolean alpha;
+    private boolean backwards;
+
+    // The places of the wanted rows, and how many elements are still to be read.
+    private long first;
+    private long count;
+    private long unread;
+
+    private static final class Options {
+        final List<SortPattern> gets = new ArrayList<>();
+        SortPattern by = SortPattern.ELEMENT;
+        boolean sorts = true;
+        boolean alpha;
+        boolean descending;
+        long offset;
+        long limit = -1;
+        int destination;
+
+        /** Returns the number of arguments that it has read. */
+        int read(Request request, int at, boolean mayStore) {
+            int rest = request.count() - at - 1;
+            if (request.is(at, "ASC") || request.is(at, "DESC")) {
+                descending = request.is(at, "DESC");
+                return 1;
+            }
+            if (request.is(at, "ALPHA")) {
+                alpha = true;
+                return 1;
+            }
+            if (request.is(at, "LIMIT") && rest >= 2) {
+                offset = request.integer(at + 1);
+                limit = request.integer(at + 2);
+                return 3;
+            }
+            if (request.is(at, "STORE") && rest >= 1 && mayStore) {
+                destination = at + 1;
+            } else if (request.is(at, "BY") && rest >= 1) {
+                by = SortPattern.parse(request, at + 1, "BY");
+                sorts &= by.star() >= 0;
+            } else if (request.is(at, "GET") && rest >= 1) {
+                if (gets.size() == PATTERNS_MAX) {
+                    throw new SynapException(
+                            ErrorCode.LIMIT_REACHED, "SORT takes GET at most " + PATTERNS_MAX + " times");
+                }
+                gets.add(SortPattern.parse(request, at + 1, "GET"));
+            } else {
+                throw Arguments.syntax();
+            }
+            return 2;
+        }
+    }
+
+    private Sorting(CollectionKeys keys, Options options, NativeText name) {
+        super(keys, 1, 1, options.destination);
+        this.options = options;
+        this.name = name;
+    }
+
+    static void register(CollectionCommands.Table table, CollectionKeys keys) {
+        NativeText name = new NativeText();
+        table.add("SORT", request -> request.run(new Sorting(keys, parse(request, true), name)));
+        table.add("SORT_RO", request -> request.run(new Sorting(keys, parse(request, false), name)));
+    }
+
+    private static Options parse(Request request, boolean mayStore) {
+        Options options = new Options();
+        for (int i = 2; i < request.count(); ) {
+            i += options.read(request, i, mayStore);
+        }
+        if (options.gets.isEmpty()) {
+            options.gets.add(SortPattern.ELEMENT);
+        }
+        return options;
+    }
+
+    @Override
+    protected Items open(Request request, int key) {
+        ValueType type = typeOf(request, key);
+        return keys.read(request, key, type == ValueType.LIST || type == ValueType.SET ? type : SORTED_SET);
+    }
+
+    @Override
+    protected boolean advance(Request request) {
+        boolean atOnce = sources.getFirst().size() * (options.gets.size() + 1) <= ATOMIC_VALUES_MAX;
+        boolean done;
+        do {
+            done = super.advance(request);
+        } while (atOnce && !done);
+        return done;
+    }
+
+    @Override
+    void begin(Request request) {
+        Items items = sources.getFirst();
+        long size = items.size();
+        boolean isSet = size > 0 && items.type() == ValueType.SET;
+        // A set has no order of its own that a stored list or a script could rely on.
+        boolean needsOrder = !options.sorts && isSet && (options.destination > 0 || request.isAtomic());
+        sorts = options.sorts || needsOrder;
+        alpha = options.alpha || needsOrder;
+        by = needsOrder ? SortPattern.ELEMENT : options.by;
+        backwards = !sorts && options.descending && !isSet;
+        long skipped = Math.clamp(options.offset, 0, size);
+        count = options.limit < 0 ? size - skipped : Math.min(options.limit, size - skipped);
+        if (options.destination > 0) {
+            checkStored(count * options.gets.size());
+        }
+        values.close();
+        first = sorts ? skipped : 0;
+        unread = sorts ? size : count;
+        if (unread > 0) {
+            var _ = items.seek(sorts ? 0 : backwards ? size - 1 - skipped : skipped);
+        }
+    }
+
+    @Override
+    boolean collect(Request request) {
+        Items items = sources.getFirst();
+        for (int i = 0; i < ITEMS && unread > 0; i++, unread--) {
+            if (sorts) {
+                by.lookUp(keys, request, items.member(), items.memberLength(), name, weigh);
+            } else {
+                rows.add(items, 0);
+            }
+            var _ = backwards ? items.previous() : items.next();
+        }
+        return unread == 0;
+    }
+
+    /** Adds the present element with its weight. A missing one is 0, or comes before all texts. */
+    private void weigh(long weight, int length) {
+        Items items = sources.getFirst();
+        if (alpha) {
+            rows.add(items, length < 0 ? -1 : 0, weight, by.isElement() ? 0 : Math.max(0, length));
+            return;
+        }
+        double score = length < 0 ? 0 : DoubleText.parseLeniently(weight, length);
+        // Only the word is an infinity here, not a number that is too large.
+        if (Double.isNaN(Double.isInfinite(score) ? DoubleText.parse(weight, length) : score)) {
+            throw Arguments.error("One or more scores can't be converted into double");
+        }
+        if (rows.mayBeAmong(first + count, score, options.descending)) {
+            rows.add(items, score);
+        }
+    }
+
+    @Override
+    boolean sort(Request request) {
+        SortBuffer.Ties ties = alpha && !by.isElement() ? SortBuffer.Ties.BY_DETAIL : SortBuffer.Ties.BY_MEMBER;
+        if (!(sorts ? rows.sortSome(ties, options.descending) : rows.listSome())) {
+            return false;
+        }
+        int width = options.gets.size();
+        for (int i = 0; i < ITEMS && values.size() < count * width; i++) {
+            long row = rows.row((int) first + values.size() / width);
+            options.gets.get(values.size() % width).lookUp(keys, request, row, Members.length(row), name, keep);
+        }
+        return values.size() == count * width;
+    }
+
+    private void keep(long value, int length) {
+        Memory.copy(value, values.append(length + 1) + 1, Math.max(0, length));
+    }
+
+    @Override
+    protected void finish(Request request) {
+        if (options.destination > 0) {
+            CollectionWriter out = replace(keys, request, options.destination, ValueType.LIST, values.size());
+            long value = values.first();
+            for (int i = 0; i < values.size(); i++, value = Members.next(value)) {
+                add(out, value + 1, Math.max(0, Members.length(value) - 1));
+            }
+            write(request, out, KeyEvent.SORTSTORE, values.size());
+            return;
+        }
+        request.reply().array(values.size());
+        Members replied = values;
+        values = new Members();
+        replied.stream(request, (reply, value, length) -> {
+            if (length == 0) {
+                reply.nullBulk();
+            } else {
+                reply.bulk(value + 1, length - 1);
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        values.close();
+        super.close();
+    }
+}
