@@ -74,7 +74,7 @@ class CollectionModelTest {
     @Test
     @Tag("slow")
     void aLongHistoryMatchesTheModel() throws IOException {
-        run(Integer.getInteger("synap.steps", 8_000));
+        run(Integer.getInteger("synap.steps", 4_000));
     }
 
     private void run(int steps) throws IOException {

@@ -103,6 +103,34 @@ final class Cell {
         return readRare((int) head, at);
     }
 
+    /** The address after a stored form. */
+    static long skip(long stored) {
+        long at = stored;
+        int last = Memory.getByte(at++);
+        if ((last & 3) == 2) {
+            if (last != NEGATIVE && last != HUNDREDTHS) {
+                return at + Long.BYTES;
+            }
+            // A varint follows, as if it were the rest of an integer.
+            last = -1;
+        }
+        boolean hasBytes = (last & 1) == 0;
+        long head = last & 0x7f;
+        for (int shift = 7; last < 0; shift += 7) {
+            last = Memory.getByte(at++);
+            head |= (long) (last & 0x7f) << shift;
+        }
+        return hasBytes ? at + (head >>> 2) : at;
+    }
+
+    /** False if the stored text between two addresses is certainly another one. Only for packed collections. */
+    boolean mayBeAt(long stored, long end) {
+        if (kind == BYTES) {
+            return length == 0 || Memory.getByte(end - 1) == Memory.getByte(address + length - 1);
+        }
+        return (Memory.getByte(stored) & 0x7f) == (number < 0 ? NEGATIVE : (number << 1 | 1) & 0x7f);
+    }
+
     private long readRare(int head, long at) {
         if (head == NEGATIVE || head == HUNDREDTHS) {
             long end = readVarint(at);

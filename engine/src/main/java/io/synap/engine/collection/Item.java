@@ -45,6 +45,16 @@ final class Item {
         return value.read(member.read(timed ? stored + DEADLINE_BYTES : stored));
     }
 
+    /** The address of the member in a stored item. */
+    static long member(long stored) {
+        return Memory.getByte(stored) == DEADLINE ? stored + DEADLINE_BYTES : stored;
+    }
+
+    /** The address after a stored item. */
+    static long skip(long stored, boolean pair) {
+        return pair ? Cell.skip(Cell.skip(member(stored))) : Cell.skip(stored);
+    }
+
     /** Returns the address after it; see {@link Cell#put}. */
     long put(long target, boolean pair, @Nullable LargeValues larges) {
         long at = target;

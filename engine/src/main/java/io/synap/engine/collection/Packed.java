@@ -118,21 +118,17 @@ final class Packed extends Form {
     @Override
     void seek(long wanted) {
         rank = (int) wanted;
-        readAt(offset(rank));
-    }
-
-    private void readAt(int offset) {
+        int offset = offset(rank);
         offsets[rank + 1] = (char) (item.read(address + offset, hasPairs()) - address);
         known = Math.max(known, rank + 1);
     }
 
-    /** It may change the item at the cursor. */
     private int offset(int wanted) {
         if (wanted == count) {
             return length;
         }
         for (boolean pairs = hasPairs(); known < wanted; known++) {
-            offsets[known + 1] = (char) (item.read(address + offsets[known], pairs) - address);
+            offsets[known + 1] = (char) (Item.skip(address + offsets[known], pairs) - address);
         }
         return offsets[wanted];
     }
@@ -144,12 +140,22 @@ final class Packed extends Form {
 
     @Override
     boolean find(Item wanted) {
-        for (rank = 0; rank < count; rank++) {
-            readAt(offsets[rank]);
-            if (item.member.hasSameText(wanted.member)) {
-                return true;
+        boolean pairs = hasPairs();
+        long at = address + COUNT_BYTES;
+        for (int i = 0; i < count; i++) {
+            long member = timed ? Item.member(at) : at;
+            at = Cell.skip(member);
+            if (wanted.member.mayBeAt(member, at)) {
+                known = Math.max(known, i);
+                seek(i);
+                if (item.member.hasSameText(wanted.member)) {
+                    return true;
+                }
             }
+            at = pairs ? Cell.skip(at) : at;
+            offsets[i + 1] = (char) (at - address);
         }
+        known = count;
         return false;
     }
 

@@ -17,7 +17,7 @@ final class TreeEditor {
     private static final int COMPACTED_MAX = Page.ROOM * 15 / 16;
 
     private final Pages pages;
-    private final NativeBuffer record = new NativeBuffer(0);
+    private final NativeBuffer record = new NativeBuffer(Item.TREE_BYTES_MAX);
     private final Item measured = new Item();
 
     TreeEditor(Pages pages) {
@@ -26,7 +26,7 @@ final class TreeEditor {
 
     /** Inserts an item at the position, or replaces the item there. */
     void put(Path path, int shape, long key, Item item, boolean replaces) {
-        long stored = record.ensure(Item.TREE_BYTES_MAX, 0);
+        long stored = record.address();
         int length = (int) (item.put(stored, shape == Page.PAIRS, pages.larges) - stored);
         long largeBytes = largeBytes(item, shape);
         if (path.root == 0) {
@@ -44,12 +44,12 @@ final class TreeEditor {
             path.addTotals(0, 1, weight);
         } else {
             int before = length(leaf, at);
-            path.addTotals(0, 0, weight - weight(before, shape) - largeBytes(measured, shape));
-            pages.releaseRecord(leaf, at);
-            if (before == length) {
+            if (before == length && !Page.hasLarge(leaf)) {
                 Memory.copy(stored, Page.record(leaf, at), length);
                 return;
             }
+            path.addTotals(0, 0, weight - weight(leaf, at));
+            pages.releaseRecord(leaf, at);
             Page.cut(leaf, at, 1, before);
         }
         if (hasRoom(leaf, length)) {
@@ -73,23 +73,27 @@ final class TreeEditor {
 
     /** Inserts the record into a full page, whose totals already include it. */
     private void split(Path path, int level, int at, long key, int length, boolean atEnd) {
-        long left = path.pages[level];
-        int slots = Page.slots(left);
-        int kept = atEnd ? at : middle(left);
-        long right = pages.create(level, Page.shape(left));
-        append(left, kept, slots, right);
-        Page.cut(left, kept, slots - kept, Page.filled(right) - (slots - kept) * Page.SLOT_BYTES);
-        compact(left);
+        long full = path.pages[level];
+        long fresh = pages.create(level, Page.shape(full));
+        int slots = Page.slots(full);
+        int kept = atEnd ? at : middle(full);
+        // Before the first item, the new page comes first and nothing has to move.
+        long left = kept == 0 ? fresh : full;
+        long right = kept == 0 ? full : fresh;
+        int moved = kept == 0 ? 0 : slots - kept;
+        append(full, slots - moved, slots, fresh);
+        Page.cut(full, slots - moved, moved, Page.filled(fresh) - moved * Page.SLOT_BYTES);
         if (at <= kept && at < slots) {
+            compact(left);
             Page.insert(left, at, key, record.address(), length);
         } else {
             Page.insert(right, at - kept, key, record.address(), length);
         }
-        for (int i = Page.slots(right) - 1; i >= 0; i--) {
-            Page.addTotals(right, count(right, i), weight(right, i));
+        for (int i = Page.slots(fresh) - 1; i >= 0; i--) {
+            Page.addTotals(fresh, count(fresh, i), weight(fresh, i));
         }
-        Page.addTotals(left, -Page.count(right), -Page.weight(right));
-        if (left == path.root) {
+        Page.addTotals(full, -Page.count(fresh), -Page.weight(fresh));
+        if (full == path.root) {
             path.root = pages.create(level + 1, Page.shape(left));
             Page.addTotals(path.root, Page.count(left) + Page.count(right), Page.weight(left) + Page.weight(right));
             Page.insert(path.root, 0, 0, record.address(), Page.CHILD_BYTES);
@@ -108,7 +112,7 @@ final class TreeEditor {
     }
 
     /** The first slot after half of a page's content. */
-    private int middle(long page) {
+    private static int middle(long page) {
         int at = 0;
         for (int rest = Page.filled(page) / 2; rest > 0; at++) {
             rest -= length(page, at) + Page.SLOT_BYTES;
@@ -126,7 +130,7 @@ final class TreeEditor {
     }
 
     /** Copies records to the end of another page; their references go with them. */
-    private void append(long source, int from, int to, long target) {
+    private static void append(long source, int from, int to, long target) {
         if (Page.hasLarge(source)) {
             Page.markLarge(target);
         }
@@ -244,10 +248,9 @@ final class TreeEditor {
         }
     }
 
-    /** The length of a record. That of a leaf is left in {@link #measured}. */
-    private int length(long page, int at) {
+    private static int length(long page, int at) {
         long stored = Page.record(page, at);
-        return Page.level(page) > 0 ? Page.CHILD_BYTES : (int) (measured.read(stored, Page.hasPairs(page)) - stored);
+        return Page.level(page) > 0 ? Page.CHILD_BYTES : (int) (Item.skip(stored, Page.hasPairs(page)) - stored);
     }
 
     private static long count(long page, int at) {
@@ -255,9 +258,12 @@ final class TreeEditor {
     }
 
     private long weight(long page, int at) {
-        return Page.level(page) > 0
-                ? Page.weight(Page.child(page, at))
-                : weight(length(page, at), Page.shape(page)) + largeBytes(measured, Page.shape(page));
+        if (Page.level(page) > 0) {
+            return Page.weight(Page.child(page, at));
+        }
+        long stored = Page.record(page, at);
+        int length = (int) (measured.read(stored, Page.hasPairs(page)) - stored);
+        return weight(length, Page.shape(page)) + largeBytes(measured, Page.shape(page));
     }
 
     /** The logical bytes of a record. They do not depend on how full its page is: that of a list usually is, others to two thirds. */

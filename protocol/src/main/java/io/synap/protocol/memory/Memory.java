@@ -141,7 +141,9 @@ public final class Memory {
     /** Compares two ranges as unsigned bytes: negative if the left one is first. */
     public static int compare(long left, long right, int length) {
         int i = 0;
-        for (; i + 8 <= length; i += 8) {
+        for (; length >= 8 && i < length; i += 8) {
+            // The last word overlaps the one before it.
+            i = Math.min(i, length - 8);
             if (getLong(left + i) != getLong(right + i)) {
                 return Long.compareUnsigned(
                         Long.reverseBytes(getLong(left + i)), Long.reverseBytes(getLong(right + i)));

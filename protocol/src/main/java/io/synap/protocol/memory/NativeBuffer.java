@@ -10,37 +10,47 @@ import java.lang.foreign.MemorySegment;
 public final class NativeBuffer {
     private static final int BYTES_MIN = 256;
     private MemorySegment segment;
+    // Those of the segment, whose methods are too slow for a writer of single fields.
+    private long address;
+    private long capacity;
 
     public NativeBuffer(int initialBytes) {
         segment = allocate(Math.max(BYTES_MIN, initialBytes));
     }
 
     public long address() {
-        return segment.address();
+        return address;
     }
 
     public long capacity() {
-        return segment.byteSize();
+        return capacity;
     }
 
     /** Grows to at least that many bytes, keeps the first {@code keep}, and returns the address. */
     public long ensure(long bytes, long keep) {
-        if (bytes > segment.byteSize()) {
-            MemorySegment larger = allocate(Math.max(bytes, segment.byteSize() * 2));
-            MemorySegment.copy(segment, 0, larger, 0, keep);
-            segment = larger;
+        if (bytes > capacity) {
+            grow(bytes, keep);
         }
-        return segment.address();
+        return address;
     }
 
     /** Frees the memory if a large request made the buffer larger than this. */
     public void shrinkTo(int bytes) {
-        if (segment.byteSize() > bytes) {
+        if (capacity > bytes) {
             segment = allocate(Math.max(BYTES_MIN, bytes));
         }
     }
 
-    private static MemorySegment allocate(long bytes) {
-        return Arena.ofAuto().allocate(bytes, 8);
+    private void grow(long bytes, long keep) {
+        MemorySegment larger = allocate(Math.max(bytes, capacity * 2));
+        MemorySegment.copy(segment, 0, larger, 0, keep);
+        segment = larger;
+    }
+
+    private MemorySegment allocate(long bytes) {
+        MemorySegment allocated = Arena.ofAuto().allocate(bytes, 8);
+        address = allocated.address();
+        capacity = bytes;
+        return allocated;
     }
 }
