@@ -43,6 +43,13 @@ public final class Databases {
         return present;
     }
 
+    void swap(int one, int other) {
+        @Nullable Database[] next = Arrays.copyOf(made, Math.max(made.length, Math.max(one, other) + 1));
+        next[one] = find(other);
+        next[other] = find(one);
+        made = next;
+    }
+
     /** Null if it was never used. */
     @Nullable
     Database find(int number) {

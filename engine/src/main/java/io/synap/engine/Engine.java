@@ -124,6 +124,13 @@ public final class Engine implements StateMachine, AutoCloseable {
                 .sum();
     }
 
+    /** The number of rooms with a deadline in one database. */
+    public long expiringRoomCount(int database) {
+        return Arrays.stream(shards)
+                .mapToLong(each -> each.streams().tables().of(database).expiringCount())
+                .sum();
+    }
+
     /** The number of queues in all shards. */
     public int queueCount() {
         int sum = 0;

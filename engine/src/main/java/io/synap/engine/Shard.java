@@ -150,11 +150,15 @@ public final class Shard {
     /** Selects the database for the holder of the lock. */
     public void show(int database) {
         if (database != shown) {
-            shown = database;
-            keys = databases.get(database).keys;
-            writer = databases.get(database).writer;
-            streams.show(database);
+            use(database);
         }
+    }
+
+    private void use(int database) {
+        shown = database;
+        keys = databases.get(database).keys;
+        writer = databases.get(database).writer;
+        streams.show(database);
     }
 
     public int shownDatabase() {
@@ -293,6 +297,12 @@ public final class Shard {
                 advance(EncodedOperation.argument(operation), now, outcome, sink);
             } else if (type == OperationType.SKIP) {
                 skip(outcome);
+            } else if (type == OperationType.SWAP_DATABASES) {
+                databases.swap(shown, (int) EncodedOperation.argument(operation));
+                streams.swap(operation);
+                use(shown);
+                ready(Family.Kind.DATABASES, new byte[0]);
+                outcome.applied(0);
             } else {
                 family(type).execute(operation, sequence + 1, now, outcome, sink);
             }

@@ -36,6 +36,8 @@ public interface Family {
         KEY,
         /** A record was changed or removed. */
         RECORD,
+        /** Two databases were exchanged; there is no name. */
+        DATABASES,
         /** The shard has another placement; there is no name. */
         SHARD
     }

@@ -201,7 +201,7 @@ public final class KeyWriter {
             return;
         }
         long deadline = deadline();
-        if (!ruleAllows(before, deadline)) {
+        if (!ruleAllows(flags, before, deadline)) {
             return;
         }
         if (deadline <= now) {
@@ -212,7 +212,8 @@ public final class KeyWriter {
         }
     }
 
-    private boolean ruleAllows(long before, long deadline) {
+    /** Whether the conditions among the flags of EXPIRE let a deadline replace the one before, which is 0 for none. */
+    public static boolean ruleAllows(int flags, long before, long deadline) {
         boolean none = before == 0;
         return ((flags & IF_ABSENT) == 0 || none)
                 && ((flags & IF_PRESENT) == 0 || !none)

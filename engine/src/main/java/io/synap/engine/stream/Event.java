@@ -108,6 +108,10 @@ public final class Event {
         return Memory.getLong(fields(event) - 8);
     }
 
+    static void setPlace(long event, long place) {
+        Memory.putLong(fields(event) - 8, place);
+    }
+
     static int length(long event) {
         return Memory.getUnsignedShort(event + 2);
     }

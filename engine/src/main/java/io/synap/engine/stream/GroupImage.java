@@ -132,8 +132,7 @@ final class GroupImage {
 
         @Override
         public void write(PagedIndex.Page page, ImageItems target) {
-            byte type = dead ? OperationType.SHARED_DEAD_IMAGE : OperationType.SHARED_PENDING_IMAGE;
-            ItemWriter body = begin(target, type, group);
+            ItemWriter body = begin(target, type(), group);
             for (int slot = 0; slot < page.slots(); slot++) {
                 long block = page.block(slot);
                 if (block != 0) {
@@ -141,6 +140,25 @@ final class GroupImage {
                 }
             }
             target.end(body);
+        }
+
+        /** Writes all of them as one item. */
+        void writeAll(ImageItems target) {
+            PagedIndex index = dead ? group.ledger.dead : group.ledger.pending;
+            long bytes = pageBytes();
+            for (long at = index.ceiling(0); at >= 0; at = index.ceiling(at + 1)) {
+                bytes += imageBytes(index.get(at));
+            }
+            target.ensure(bytes);
+            ItemWriter body = begin(target, type(), group);
+            for (long at = index.ceiling(0); at >= 0; at = index.ceiling(at + 1)) {
+                write(index.get(at), body);
+            }
+            target.end(body);
+        }
+
+        private byte type() {
+            return dead ? OperationType.SHARED_DEAD_IMAGE : OperationType.SHARED_PENDING_IMAGE;
         }
 
         private void write(long block, ItemWriter body) {

@@ -297,10 +297,20 @@ final class GroupSpace {
         freed.add(new Gone(group, group.ledger.retire()));
     }
 
-    /** Restores a group's description. */
-    void restoreGroup(Room room, long item) {
-        body.of(item);
-        int number = body.getInt();
+    /** The number for the copy of a group. */
+    int nextNumber() {
+        return ++lastNumber;
+    }
+
+    /** @param given 0 for the number in the item */
+    private int number(long item, int given) {
+        int own = body.of(item).getInt();
+        return given == 0 ? own : given;
+    }
+
+    /** Restores a group's description, see {@link #number}. */
+    void restoreGroup(Room room, long item, int given) {
+        int number = number(item, given);
         byte[] name = body.array();
         GroupRestore parts = restored.computeIfAbsent(number, _ -> new GroupRestore());
         Group group = newGroup(room, name, number, GroupCodec.readConfig(body));
@@ -312,9 +322,8 @@ final class GroupSpace {
     }
 
     /** Restores pending events or dead letters. */
-    void restoreEntries(long item) {
-        body.of(item);
-        int number = body.getInt();
+    void restoreEntries(long item, int given) {
+        int number = number(item, given);
         GroupRestore parts = restored.computeIfAbsent(number, _ -> new GroupRestore());
         while (body.hasMore()) {
             parts.add(GroupImage.readEntry(body, number, memory));

@@ -21,6 +21,11 @@ final class NumberTable<T> {
         return end++;
     }
 
+    /** All numbers are below this one. */
+    int end() {
+        return end;
+    }
+
     void put(int number, T thing) {
         things[number] = thing;
     }

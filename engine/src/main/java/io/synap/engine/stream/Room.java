@@ -2,7 +2,6 @@ package io.synap.engine.stream;
 
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.image.ImageItems;
-import io.synap.engine.image.ImageUnit;
 import io.synap.engine.image.ItemWriter;
 import io.synap.engine.image.Versioned;
 import io.synap.engine.index.Named;
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * and rise with the offsets. Removed events leave gaps, which all methods skip. Reading is done in slices: each call is
  * limited and returns where to continue. Events that are removed in between are skipped too.
  */
-public final class Room extends ImageUnit implements Named {
+public final class Room extends RoomChunks implements Named {
     /** The logical size of a room without its name and events. */
     static final int OVERHEAD_BYTES = 352;
 
@@ -40,22 +39,8 @@ public final class Room extends ImageUnit implements Named {
         }
     }
 
-    /** The minimum capacity for chunks, which an empty room keeps. */
-    private static final int CHUNKS_KEPT_MAX = 8;
-
-    /** Its database and its name. */
-    private static final class Place {
-        final RoomTable table;
-        final byte[] name;
-
-        Place(RoomTable table, byte[] name) {
-            this.table = table;
-            this.name = name;
-        }
-    }
-
     private final StreamSpace space;
-    private final Versioned<Place> place;
+    private final Versioned<RoomPlace> place;
     /** Its number in the shard's table of rooms on this copy. */
     final int number;
 
@@ -63,6 +48,7 @@ public final class Room extends ImageUnit implements Named {
     long epoch;
 
     long created;
+    long expiresAt;
     Config config = Config.UNBOUNDED;
     /** Events from this offset on are compacted, if the room is compacted. */
     long compactedFrom;
@@ -90,13 +76,9 @@ public final class Room extends ImageUnit implements Named {
     @Nullable
     KeyIndex keys;
 
-    private @Nullable Chunk[] chunks = new Chunk[1];
-    private int first;
-    private int end;
-
     Room(StreamSpace space, RoomTable table, byte[] name, int number) {
         this.space = space;
-        this.place = new Versioned<>(new Place(table, name));
+        this.place = new Versioned<>(new RoomPlace(table, name));
         this.number = number;
     }
 
@@ -107,6 +89,20 @@ public final class Room extends ImageUnit implements Named {
 
     public int database() {
         return table().database.get();
+    }
+
+    /** When the room expires as a whole; 0 for never. */
+    public long expiresAt() {
+        return expiresAt;
+    }
+
+    /** Whether its deadline has passed. It stays in the state until an operation removes it. */
+    public boolean isExpired(long now) {
+        return expiresAt != 0 && expiresAt <= now;
+    }
+
+    void moveTo(RoomTable table, byte[] name) {
+        place.set(new RoomPlace(table, name), space.units());
     }
 
     RoomTable table() {
@@ -120,7 +116,7 @@ public final class Room extends ImageUnit implements Named {
 
     /** Starts an item of the room or of one of its parts. */
     ItemWriter beginItem(ImageItems target, byte type) {
-        Place then = place.inImage(space.units());
+        RoomPlace then = place.inImage(space.units());
         ItemWriter body = target.begin(0, type, then.name);
         target.database(then.table.database.inImage(space.units()));
         return body;
@@ -147,7 +143,7 @@ public final class Room extends ImageUnit implements Named {
 
     /** The offset of the oldest event; {@link #nextOffset} if there is none. */
     public long firstOffset() {
-        return first == end ? nextOffset : Event.offset(chunk(0).firstEvent());
+        return chunkCount() == 0 ? nextOffset : Event.offset(chunk(0).firstEvent());
     }
 
     /** The offset after the last event. The next event gets it, unless events may have been lost in between. */
@@ -248,12 +244,12 @@ public final class Room extends ImageUnit implements Named {
 
     /** The oldest event; 0 if there is none. */
     public long firstEvent() {
-        return first == end ? 0 : chunk(0).firstEvent();
+        return chunkCount() == 0 ? 0 : chunk(0).firstEvent();
     }
 
     /** The newest event; 0 if there is none. */
     public long lastEvent() {
-        return first == end ? 0 : chunk(chunkCount() - 1).lastEvent();
+        return chunkCount() == 0 ? 0 : chunk(chunkCount() - 1).lastEvent();
     }
 
     /** The event with this offset; 0 if there is none. */
@@ -402,97 +398,8 @@ public final class Room extends ImageUnit implements Named {
         return chunk == 0 ? -1 : Event.offset(chunk(chunk - 1).lastEvent());
     }
 
-    /** The last chunk that starts at or before an offset; -1 if there is none. */
-    private int chunkOf(long offset) {
-        int low = first;
-        int high = end - 1;
-        if (low <= high && chunk(high - first).baseOffset <= offset) {
-            return high - first;
-        }
-        while (low <= high) {
-            int middle = (low + high) >>> 1;
-            if (chunk(middle - first).baseOffset <= offset) {
-                low = middle + 1;
-            } else {
-                high = middle - 1;
-            }
-        }
-        return high - first;
-    }
-
-    /** The last chunk whose first event's id is not above this one; -1 if there is none. */
-    private int chunkOfId(long millis, long number) {
-        int low = 0;
-        int high = chunkCount() - 1;
-        while (low <= high) {
-            int middle = (low + high) >>> 1;
-            if (Event.compareId(chunk(middle).firstEvent(), millis, number) <= 0) {
-                low = middle + 1;
-            } else {
-                high = middle - 1;
-            }
-        }
-        return high;
-    }
-
     StreamSpace space() {
         return space;
-    }
-
-    /** The number of blocks that contain its events. */
-    public int chunkCount() {
-        return end - first;
-    }
-
-    /** A chunk by its index, oldest first. */
-    Chunk chunk(int at) {
-        Chunk chunk = chunks[first + at];
-        if (chunk == null) {
-            throw new IllegalStateException("a room has no chunk " + at);
-        }
-        return chunk;
-    }
-
-    /** The chunk that contains an offset, or would contain it; there must be a chunk. */
-    int chunkIndex(long offset) {
-        return chunkOf(offset);
-    }
-
-    void addChunk(Chunk chunk) {
-        if (end == chunks.length) {
-            if (first > end / 2) {
-                System.arraycopy(chunks, first, chunks, 0, end - first);
-                Arrays.fill(chunks, end - first, end, null);
-                end -= first;
-                first = 0;
-            } else {
-                chunks = Arrays.copyOf(chunks, 2 * end);
-            }
-        }
-        chunks[end++] = chunk;
-    }
-
-    void removeChunk(int at) {
-        if (at == 0) {
-            chunks[first++] = null;
-        } else {
-            System.arraycopy(chunks, first + at + 1, chunks, first + at, end - first - at - 1);
-            chunks[--end] = null;
-        }
-        if (first == end) {
-            chunks = chunks.length > CHUNKS_KEPT_MAX ? new Chunk[1] : chunks;
-            first = 0;
-            end = 0;
-        }
-    }
-
-    /** Sorts the chunks after they were added. */
-    void sortChunks() {
-        Arrays.sort(chunks, first, end, (left, right) -> Long.compare(base(left), base(right)));
-    }
-
-    private static long base(@Nullable Chunk chunk) {
-        return chunk == null ? Long.MAX_VALUE : chunk.baseOffset;
     }
 
     @Override

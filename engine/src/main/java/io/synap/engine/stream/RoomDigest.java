@@ -2,6 +2,7 @@ package io.synap.engine.stream;
 
 import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.memory.Memory;
+import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.state.Sample;
 import java.lang.foreign.Arena;
 
@@ -10,7 +11,7 @@ final class RoomDigest {
     private RoomDigest() {}
 
     static long of(Room room, FieldCursor cursor, Sample sample) {
-        long digest = hash(room.name()) + room.database();
+        long digest = hash(room.name()) + room.database() + EncodedOperation.DATABASES * room.expiresAt;
         long[] state = {
             room.epoch,
             room.created,

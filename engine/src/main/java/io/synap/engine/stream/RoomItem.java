@@ -8,7 +8,7 @@ import io.synap.protocol.operation.OperationType;
 /**
  * Writes a room without its events to images and reads it. The value, all i64 except where noted: epoch, created,
  * eventsMax, bytesMax, ageMillisMax, compactedFrom, nextOffset, last id (two), greatest removed id (two), entriesAdded;
- * u8 compacted; i64 trimmedTo; u8 skips. Stateless.
+ * u8 compacted; i64 trimmedTo; u8 skips; i64 deadline, only if it has one. Stateless.
  *
  * <p>Images of earlier versions end before {@code trimmedTo}, or before {@code skips}. Without {@code trimmedTo},
  * everything before the oldest event counts as trimmed. A client that requests these events is told of a gap, even if
@@ -22,7 +22,7 @@ final class RoomItem {
     private RoomItem() {}
 
     static long bytes(Room room) {
-        return room.itemBytes(BYTES);
+        return room.itemBytes(BYTES + Long.BYTES);
     }
 
     static void write(Room room, ImageItems target) {
@@ -42,11 +42,12 @@ final class RoomItem {
         Memory.putByte(at + 96, (byte) (room.config.compacted() ? 1 : 0));
         Memory.putLong(at + 97, room.trimmedTo);
         Memory.putByte(at + 105, (byte) (room.skips ? 1 : 0));
-        target.end(at + BYTES);
+        Memory.putLong(at + BYTES, room.expiresAt);
+        target.end(at + BYTES + (room.expiresAt == 0 ? 0 : Long.BYTES));
     }
 
-    /** Reads a room's state from an item. */
-    static void read(Room room, BodyReader item) {
+    /** Reads a room's state from an item; returns its deadline, or 0. */
+    static long read(Room room, BodyReader item) {
         room.epoch = item.getLong();
         room.created = item.getLong();
         long eventsMax = item.getLong();
@@ -62,6 +63,7 @@ final class RoomItem {
         room.config = config(eventsMax, bytesMax, ageMillisMax, item.getByte() != 0);
         room.trimmedTo = item.hasMore() ? item.getLong() : UNKNOWN;
         room.skips = item.hasMore() && item.getByte() != 0;
+        return item.hasMore() ? item.getLong() : 0;
     }
 
     /** The settings; rooms without any share one object. */

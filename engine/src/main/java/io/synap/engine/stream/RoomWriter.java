@@ -20,7 +20,7 @@ final class RoomWriter {
      * An event's position among the shard's appends consists of the operation's sequence and the event's index in the
      * operation.
      */
-    private static final int PLACE_BITS = 16;
+    static final int PLACE_BITS = 16;
 
     /** The maximum number of events in one append. */
     static final int EVENTS_PER_APPEND_MAX = (1 << PLACE_BITS) - 1;

@@ -4,13 +4,14 @@ import io.synap.engine.family.Family;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.image.ImageUnits;
-import io.synap.engine.index.NameTable;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValue;
 import io.synap.engine.memory.LargeValues;
 import io.synap.engine.memory.Slab;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.operation.BodyReader;
+import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.state.Sample;
@@ -29,11 +30,10 @@ import org.jspecify.annotations.Nullable;
 public final class StreamSpace implements Family {
     private final Readiness readiness;
     private final long hashSeed;
-    private final @Nullable RoomTable[] tables = new RoomTable[EncodedOperation.DATABASES];
-    /** The rooms of the database that is shown. */
-    private NameTable<Room> rooms;
+    private final RoomTables tables;
+    /** The database in which rooms are found and listed. */
+    private int shown;
 
-    private final NumberTable<Room> numbers = new NumberTable<>();
     /** The nodes of all indexes that can be rebuilt. */
     private final Slab nodes;
 
@@ -43,18 +43,20 @@ public final class StreamSpace implements Family {
     private final Retention retention;
     private final RoomWriter writer;
     private final GroupSpace groups;
+    private final RoomRestore restore;
+    private final RoomCopies copies;
     private final ArrayDeque<KeyIndex> freedKeys = new ArrayDeque<>();
     /** Changed only under the lock. */
     private final AtomicLong usedBytes = new AtomicLong();
 
     private final AtomicLong roomCount = new AtomicLong();
-    private final BodyReader items = new BodyReader();
+    private final BodyReader body = new BodyReader();
     private final FieldCursor cursor = new FieldCursor();
 
     public StreamSpace(Parts parts) {
         this.readiness = parts.readiness();
         this.hashSeed = parts.hashSeed();
-        this.rooms = table(0).rooms;
+        this.tables = new RoomTables(hashSeed, parts.units());
         this.nodes = new Slab(parts.pool());
         NumberTable<Chunk> chunkNumbers = new NumberTable<>();
         this.causes = new CauseIndex(nodes, hashSeed, chunkNumbers);
@@ -63,50 +65,43 @@ public final class StreamSpace implements Family {
         this.retention = new Retention(this, chunks, nodes);
         this.writer = new RoomWriter(this, chunks, retention, causes);
         this.groups = new GroupSpace(parts, this, this::use);
+        this.restore = new RoomRestore(this, chunks, groups, retention, causes);
+        this.copies = new RoomCopies(this, restore, groups);
     }
 
     /** Selects the database in which rooms are found and listed. Only the shard calls it. */
     public void show(int database) {
-        rooms = table(database).rooms;
+        shown = database;
     }
 
-    private RoomTable table(int database) {
-        RoomTable table = tables[database];
-        if (table == null) {
-            table = new RoomTable(database, hashSeed);
-            tables[database] = table;
-        }
-        return table;
-    }
-
-    /** The rooms of all databases, by database and name. */
-    public List<Room> everywhere() {
-        List<Room> all = new ArrayList<>();
-        for (RoomTable table : tables) {
-            if (table != null) {
-                table.rooms.all().forEach(all::add);
-            }
-        }
-        return all;
+    public RoomTables tables() {
+        return tables;
     }
 
     ImageUnits units() {
         return chunks.units;
     }
 
-    /** The room with this name; null if there is none. */
+    /** The room with this name, even if it is expired; null if there is none. */
     public @Nullable Room find(long name, int length) {
-        return rooms.find(name, length);
+        RoomTable table = tables.of(shown);
+        return table.count() == 0 ? null : table.rooms.find(name, length);
+    }
+
+    /** The room with this name; null if there is none, or if it is expired at this time. */
+    public @Nullable Room find(long name, int length, long now) {
+        Room room = find(name, length);
+        return room == null || room.isExpired(now) ? null : room;
     }
 
     /** All rooms, in the unsigned order of their names. */
     public Iterable<Room> all() {
-        return rooms.all();
+        return tables.of(shown).all();
     }
 
     /** The rooms whose names follow this one, in the unsigned order of their names; all rooms for null. */
     public Iterable<Room> after(byte @Nullable [] name) {
-        return rooms.after(name);
+        return tables.of(shown).rooms.after(name);
     }
 
     /** The number of rooms in all databases. From any thread. */
@@ -150,13 +145,52 @@ public final class StreamSpace implements Family {
     public void execute(long operation, long sequence, long now, Outcome outcome, ValueSink sink) {
         switch (EncodedOperation.type(operation)) {
             case OperationType.ROOM_CONFIGURE -> writer.configure(operation, sequence, now, outcome);
-            case OperationType.ROOM_DELETE -> writer.delete(operation, outcome);
+            case OperationType.ROOM_DELETE, OperationType.ROOM_EXPIRED -> writer.delete(operation, outcome);
+            case OperationType.ROOM_EXPIRE -> expire(operation, outcome);
+            case OperationType.ROOM_MOVE -> move(operation, outcome);
+            case OperationType.ROOM_LEFT -> outcome.applied(0);
+            case OperationType.ROOM_LOAD, OperationType.ROOM_LOAD_PART -> copies.load(operation, sequence, outcome);
             case OperationType.ROOM_APPEND -> writer.append(operation, sequence, now, outcome, sink);
             case OperationType.ROOM_TRIM -> writer.trim(operation, outcome);
             case OperationType.ROOM_REMOVE -> writer.remove(operation, outcome);
             case OperationType.ROOM_SET_ID -> writer.setId(operation, outcome);
             default -> groups.execute(operation, sequence, now, outcome, sink);
         }
+    }
+
+    private void expire(long operation, Outcome outcome) {
+        Room room = find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        if (room == null) {
+            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            return;
+        }
+        units().beforeChange(room);
+        tables.expireAt(room, EncodedOperation.deadline(operation));
+        outcome.applied(room.epoch);
+        outcome.number(1);
+    }
+
+    private void move(long operation, Outcome outcome) {
+        byte[] name = Memory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        Room room = tables.of(body.of(operation).getByte()).rooms.find(body.array());
+        if (room == null || tables.of(shown).rooms.find(name) != null) {
+            outcome.rejected(room == null ? ErrorCode.ROOM_NOT_FOUND : ErrorCode.ROOM_EXISTS, 0);
+            return;
+        }
+        ready(room);
+        use(name.length - room.name().length);
+        tables.move(room, shown, name);
+        ready(room);
+        outcome.applied(room.epoch);
+    }
+
+    /** Executes the part of {@link OperationType#SWAP_DATABASES} for rooms. */
+    public void swap(long operation) {
+        List<Bytes> staying = new ArrayList<>();
+        for (body.of(operation); body.hasMore(); ) {
+            staying.add(Bytes.of(Memory.toArray(body.shortBytes(), body.bytesLength())));
+        }
+        tables.swap(EncodedOperation.database(operation), (int) EncodedOperation.argument(operation), staying);
     }
 
     @Override
@@ -173,7 +207,7 @@ public final class StreamSpace implements Family {
 
     @Override
     public void skip() {
-        for (Room room : everywhere()) {
+        for (Room room : tables.all()) {
             chunks.units.beforeChange(room);
             room.skips = true;
             RoomGroups present = room.groups;
@@ -209,7 +243,7 @@ public final class StreamSpace implements Family {
     }
 
     Room roomByNumber(long number) {
-        Room room = numbers.get(number);
+        Room room = tables.numbers.get(number);
         if (room == null) {
             throw new IllegalStateException("no room has the number " + number);
         }
@@ -223,10 +257,10 @@ public final class StreamSpace implements Family {
 
     /** Adds a room; the caller must set its epoch. */
     Room addRoom(int database, byte[] name) {
-        int number = numbers.next();
-        Room room = new Room(this, table(database), name, number);
-        numbers.put(number, room);
-        room.table().rooms.add(room);
+        int number = tables.numbers.next();
+        Room room = new Room(this, tables.make(database), name, number);
+        tables.numbers.put(number, room);
+        tables.add(room);
         chunks.units.add(room);
         roomCount.setOpaque(roomCount.getPlain() + 1);
         use(Room.OVERHEAD_BYTES + name.length);
@@ -238,11 +272,11 @@ public final class StreamSpace implements Family {
         chunks.units.beforeChange(room);
         chunks.units.remove(room);
         groups.roomRemoved(room);
-        room.table().rooms.remove(room);
+        tables.remove(room);
         while (room.chunkCount() > 0) {
             dropChunk(room, room.chunkCount() - 1);
         }
-        numbers.remove(room.number);
+        tables.numbers.remove(room.number);
         roomCount.setOpaque(roomCount.getPlain() - 1);
         use(-Room.OVERHEAD_BYTES - room.name().length);
     }
@@ -312,103 +346,30 @@ public final class StreamSpace implements Family {
                 use(chunk.usedBytes());
             }
         }
-        room.keys = on ? new KeyIndex(nodes, hashSeed) : null;
+        room.keys = on ? newKeyIndex() : null;
         room.compactedFrom = on ? room.nextOffset : 0;
+    }
+
+    KeyIndex newKeyIndex() {
+        return new KeyIndex(nodes, hashSeed);
     }
 
     void ready(Room room) {
         readiness.ready(Kind.ROOM, room.name());
     }
 
-    private void use(long bytes) {
+    void use(long bytes) {
         usedBytes.setOpaque(usedBytes.getPlain() + bytes);
     }
 
     @Override
     public void restore(long item, int length) {
-        byte type = EncodedOperation.type(item);
-        if (type == OperationType.SHARED_PENDING_IMAGE || type == OperationType.SHARED_DEAD_IMAGE) {
-            groups.restoreEntries(item);
-            return;
-        }
-        long name = EncodedOperation.key(item);
-        int nameLength = EncodedOperation.keyLength(item);
-        int database = EncodedOperation.database(item);
-        Room found = table(database).rooms.find(name, nameLength);
-        Room room = found == null ? addRoom(database, Memory.toArray(name, nameLength)) : found;
-        items.of(item);
-        switch (type) {
-            case OperationType.ROOM_ITEM -> {
-                if (room.epoch != 0) {
-                    throw new IllegalStateException("image: a room occurs twice");
-                }
-                RoomItem.read(room, items);
-            }
-            case OperationType.CHUNK_ITEM -> restoreChunk(room, item);
-            case OperationType.SHARED_IMAGE -> groups.restoreGroup(room, item);
-            default ->
-                throw new IllegalStateException("image: an item has the unknown type " + EncodedOperation.type(item));
-        }
-    }
-
-    private void restoreChunk(Room room, long item) {
-        long baseOffset = items.getLong();
-        long baseMillis = items.getLong();
-        long end = EncodedOperation.value(item) + EncodedOperation.valueLength(item);
-        if (baseOffset < 0) {
-            groups.groupsOf(room).kept().restore(~baseOffset, baseMillis, items.position(), end);
-            return;
-        }
-        Chunk chunk = openChunk(room, baseOffset, baseMillis, 0);
-        chunk.restore(chunks.slab(), larges, items.position(), end);
+        restore.item(item);
     }
 
     @Override
     public void restoreEnd() {
-        groups.restoreEnd();
-        for (Room room : everywhere()) {
-            if (room.epoch == 0) {
-                throw new IllegalStateException("image: events of a room that does not exist");
-            }
-            room.sortChunks();
-            if (room.trimmedTo == RoomItem.UNKNOWN) {
-                room.trimmedTo = room.firstOffset();
-            }
-            if (room.config.compacted()) {
-                room.keys = new KeyIndex(nodes, hashSeed);
-            }
-            long next = 0;
-            for (int at = 0; at < room.chunkCount(); at++) {
-                next = restored(room, room.chunk(at), next);
-            }
-            if (next > room.nextOffset) {
-                throw new IllegalStateException("image: a room has events after its end");
-            }
-            retention.schedule(room);
-        }
-    }
-
-    /** Counts a chunk's events and adds them to the indexes; returns the lowest allowed offset of the next chunk. */
-    private long restored(Room room, Chunk chunk, long next) {
-        if (chunk.count() == 0 || chunk.baseOffset < next) {
-            throw new IllegalStateException("image: chunks of a room contradict each other");
-        }
-        for (int at = 0; at < chunk.count(); at++) {
-            long event = chunk.event(at);
-            room.length++;
-            if (Event.has(event, Event.CAUSAL)) {
-                chunk.causes += causes.add(chunk, event);
-            }
-            KeyIndex keys = room.keys;
-            if (keys != null && Event.has(event, Event.KEYED) && Event.offset(event) >= room.compactedFrom) {
-                keys.add(event);
-                chunk.keyed++;
-            }
-        }
-        room.bytes += chunk.bytes;
-        // The size of an open chunk itself is already counted.
-        use(chunk.usedBytes() - Chunk.OVERHEAD_BYTES);
-        return Event.offset(chunk.lastEvent()) + 1;
+        restore.end();
     }
 
     @Override
@@ -429,7 +390,7 @@ public final class StreamSpace implements Family {
     @Override
     public long digest(Sample sample) {
         long digest = 0;
-        for (Room room : everywhere()) {
+        for (Room room : tables.all()) {
             digest = KeyHash.mix(digest, RoomDigest.of(room, cursor, sample));
         }
         return KeyHash.mix(digest, groups.digest(sample));
@@ -437,12 +398,7 @@ public final class StreamSpace implements Family {
 
     @Override
     public void reset() {
-        for (RoomTable table : tables) {
-            if (table != null) {
-                table.rooms.clear();
-            }
-        }
-        numbers.clear();
+        tables.clear();
         causes.forget();
         retention.forget();
         freedKeys.clear();

@@ -25,9 +25,12 @@ import io.synap.protocol.state.Sample;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +49,7 @@ public final class TopicSpace implements Family {
     /** All members of all groups, ordered by the end of their sessions. */
     private final TreeSet<Member> sessions = new TreeSet<>(Member.BY_DEADLINE);
 
+    private final Map<Bytes, Integer> partitionCounts = new ConcurrentHashMap<>();
     private final Tally usedBytes = new Tally();
     private final Tally topicCount = new Tally();
     private final Tally groupCount = new Tally();
@@ -59,6 +63,11 @@ public final class TopicSpace implements Family {
     /** The number of topics. From any thread. */
     public long topicCount() {
         return topicCount.get();
+    }
+
+    /** The number of partitions of a topic; 0 if there is no such topic. From any thread. */
+    public int partitionCount(Bytes topic) {
+        return partitionCounts.getOrDefault(topic, 0);
     }
 
     /** The number of groups. From any thread. */
@@ -115,6 +124,14 @@ public final class TopicSpace implements Family {
             }
         }
         return readers;
+    }
+
+    /** The names of the rooms that groups read. */
+    public List<Bytes> roomsOfGroups() {
+        return StreamSupport.stream(groups.all().spliterator(), false)
+                .filter(group -> group.reads(Source.ROOM, Set.of(group.sourceName())))
+                .map(Group::sourceName)
+                .toList();
     }
 
     private static <T extends Named> List<Bytes> first(Iterable<T> all, int most, Predicate<T> wanted) {
@@ -222,6 +239,7 @@ public final class TopicSpace implements Family {
 
     private void add(Topic topic) {
         topics.add(topic);
+        partitionCounts.put(Bytes.of(topic.name), topic.partitions);
         units.add(topic);
         topicCount.add(1);
         usedBytes.add(topic.usedBytes());
@@ -235,6 +253,7 @@ public final class TopicSpace implements Family {
         units.beforeChange(topic);
         units.remove(topic);
         topics.remove(topic);
+        partitionCounts.remove(Bytes.of(topic.name));
         topicCount.add(-1);
         usedBytes.add(-topic.usedBytes());
         return null;
@@ -456,6 +475,7 @@ public final class TopicSpace implements Family {
     @Override
     public void reset() {
         topics.clear();
+        partitionCounts.clear();
         groups.clear();
         sessions.clear();
         usedBytes.reset();

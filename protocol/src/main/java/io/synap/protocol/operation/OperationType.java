@@ -16,7 +16,7 @@ public final class OperationType {
     public static final byte APPEND = 6;
     /** Overwrite from the offset given as argument, zero-padded. */
     public static final byte SET_RANGE = 7;
-    /** Remove every key of the shard. */
+    /** Remove every key of a database in the shard. Rooms stay. */
     public static final byte FLUSH = 8;
     /**
      * Advance the time: remove due items, earliest first, at most as many as the argument says. Once applied, the value
@@ -85,6 +85,30 @@ public final class OperationType {
     public static final byte ROOM_REMOVE = 36;
     /** Set the last id of a room. The body ends with a byte 1 if no id of a trimmed event may be assigned again. */
     public static final byte ROOM_SET_ID = 37;
+    /** Set a room's deadline, or remove it when the operation carries none. */
+    public static final byte ROOM_EXPIRE = 38;
+
+    /** Remove a room because its deadline has passed. */
+    public static final byte ROOM_EXPIRED = 39;
+
+    /** Move a room of the same shard to this database and name, where no room is. The body: its u8 database, bytes its name. */
+    public static final byte ROOM_MOVE = 40;
+
+    /** Create the copy of a room, without its events and groups. The body is a {@link #ROOM_ITEM}, as in an image. */
+    public static final byte ROOM_LOAD = 41;
+
+    /** Add to the copy of a room, in the same record. The body is a chunk, or a shared group with its entries, as in an image. */
+    public static final byte ROOM_LOAD_PART = 42;
+
+    /**
+     * Exchange the keys and rooms of the operation's database with those of the database in the argument. The body lists the names
+     * of rooms that stay where they are: for each a u16 length and the bytes.
+     */
+    public static final byte SWAP_DATABASES = 43;
+
+    /** Tells readers of the log that a room has left this name by the {@link #ROOM_MOVE} before it. It only takes a sequence. */
+    public static final byte ROOM_LEFT = 44;
+
     /** The first of the operations on shared groups, see {@link GroupOperation}. */
     public static final byte SHARED_FIRST = 48;
 

@@ -195,6 +195,10 @@ final class KeyCatalogue {
                         .answers(MOVED)
                         .needs(Permission.READ, Permission.WRITE)
                         .redis("COPY", -3, KeySpec.TWO, DENYOOM),
+                CommandSpec.write(Family.KEY, "key.move", "Moves a key to another database.")
+                        .needs(Permission.READ, Permission.WRITE)
+                        .redis("MOVE", 3, KeySpec.ONE, FAST)
+                        .unnamed(),
                 CommandSpec.read(Family.KEY, "key.type", "Returns the type of a value.")
                         .answers("key:string type:string")
                         .of(Resource.KEY, "key")
@@ -275,12 +279,17 @@ final class KeyCatalogue {
                                 + " hit_rate:number"),
                 all("watch", "Subscribes to the changes of a key."),
                 all("unwatch", "Ends a subscription to a key.").flagged(CommandFlag.LOADING),
+                CommandSpec.write(Family.KV, "kv.swapdb", "Exchanges two databases.")
+                        .needs(Permission.READ, Permission.WRITE)
+                        .onAll()
+                        .redis("SWAPDB", 3, KeySpec.NONE, FAST)
+                        .unnamed(),
                 CommandSpec.write(Family.KV, "kv.flushall", "Removes all keys.")
                         .answers("flushed:integer")
                         .onAll()
                         .redis("FLUSHALL", -1, KeySpec.NONE)
                         .countedAs("flush"),
-                CommandSpec.write(Family.KV, "kv.flushdb", "Removes all keys.")
+                CommandSpec.write(Family.KV, "kv.flushdb", "Removes the keys of one database.")
                         .answers("flushed:integer")
                         .onAll()
                         .redis("FLUSHDB", -1, KeySpec.NONE)

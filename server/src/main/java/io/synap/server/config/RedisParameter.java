@@ -1,5 +1,6 @@
 package io.synap.server.config;
 
+import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.text.ByteSize;
 import io.synap.replication.log.FsyncPolicy;
 import java.util.LinkedHashMap;
@@ -112,7 +113,7 @@ sealed interface RedisParameter {
                 packageLevels(),
                 backlog(),
                 replicaRate(),
-                new Fixed("databases", _ -> "1"),
+                new Fixed("databases", _ -> "" + EncodedOperation.DATABASES),
                 new Fixed("port", config -> Integer.toString(config.resp().port())),
                 new Fixed("bind", config -> config.resp().host()),
                 new Fixed(

@@ -71,8 +71,12 @@ final class OperationChanges {
                 || type == OperationType.REMEMBER
                 || OperationType.isOfMoves(type)
                 || OperationType.isOfRecords(type)
-                || event == KeyEvent.NONE
-                || (type == OperationType.FLUSH && isRepeatedNext());
+                || (event == KeyEvent.NONE && type != OperationType.ROOM_DELETE)
+                || (isOfWholeDatabase() && isRepeatedNext());
+    }
+
+    private boolean isOfWholeDatabase() {
+        return type == OperationType.FLUSH || type == OperationType.SWAP_DATABASES;
     }
 
     /** Whether the next part of the record does the same in a later shard. */
@@ -112,7 +116,7 @@ final class OperationChanges {
 
     /** Whether the change has a name. */
     boolean named() {
-        return expiring || (type != OperationType.FLUSH && family != ChangeFamily.SYSTEM);
+        return expiring || (!isOfWholeDatabase() && family != ChangeFamily.SYSTEM);
     }
 
     long name() {
@@ -154,6 +158,10 @@ final class OperationChanges {
                 }
                 yield event == KeyEvent.RENAME_FROM ? OperationNames.RENAMED : OperationNames.of(type);
             }
+            case OperationType.ROOM_EXPIRE ->
+                event == KeyEvent.PERSIST ? OperationNames.PERSISTED : OperationNames.of(type);
+            case OperationType.ROOM_DELETE, OperationType.ROOM_LEFT ->
+                event == KeyEvent.RENAME_FROM ? OperationNames.RENAMED : OperationNames.of(type);
             case OperationType.EXPIRE -> {
                 if (!EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)) {
                     yield OperationNames.PERSISTED;

@@ -32,6 +32,9 @@ final class OperationNames {
                 || type == OperationType.TOPIC_RESUME_SESSIONS) {
             return ChangeFamily.SYSTEM;
         }
+        if (type == OperationType.SWAP_DATABASES) {
+            return ChangeFamily.KV;
+        }
         if (OperationType.isOfQueues(type)) {
             return ChangeFamily.QUEUE;
         }
@@ -90,6 +93,13 @@ final class OperationNames {
         names[OperationType.ROOM_TRIM] = "trimmed";
         names[OperationType.ROOM_REMOVE] = "removed";
         names[OperationType.ROOM_SET_ID] = "last_id_set";
+        names[OperationType.ROOM_EXPIRE] = "expire";
+        names[OperationType.ROOM_EXPIRED] = EXPIRED;
+        names[OperationType.ROOM_MOVE] = "arrived";
+        names[OperationType.ROOM_LOAD] = "arrived";
+        names[OperationType.ROOM_LOAD_PART] = "arrived";
+        names[OperationType.ROOM_LEFT] = "deleted";
+        names[OperationType.SWAP_DATABASES] = "swapped";
     }
 
     private static void groups(@Nullable String[] names) {

@@ -2,7 +2,6 @@ package io.synap.server.kv;
 
 import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.Entry;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -11,9 +10,9 @@ import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.ValueType;
 import io.synap.server.node.Access;
 import io.synap.server.node.OperationBatch;
-import io.synap.server.notify.KeyEvent;
 
 /**
  * The key-value commands for all transports. Confined to the thread of its access. Arguments must stay valid during the call;
@@ -30,10 +29,12 @@ public final class KvCommands {
     }
 
     private final Access access;
+    private final KeyMoves moves;
     private final OperationBatch batch = new OperationBatch();
 
     public KvCommands(Access access) {
         this.access = access;
+        this.moves = new KeyMoves(access);
     }
 
     public Access access() {
@@ -82,12 +83,12 @@ public final class KvCommands {
         access.ensureServing();
         access.lock(shard);
         try {
-            long entry = access.findLocked(address, length);
+            long entry = access.findLocked(address, length, ValueType.STRING);
             if (entry == 0) {
                 access.missed(address, length);
                 return false;
             }
-            reader.value(requireString(entry));
+            reader.value(entry);
             batch.clear();
             batch.add(OperationType.EXPIRE, withDeadline(deadline), address, length, 0, 0, deadline, 0);
             access.applyLocked(batch);
@@ -171,82 +172,9 @@ public final class KvCommands {
         return access.writeAll(batch, onlyIfAllAbsent);
     }
 
-    /** Moves a value with its deadline to another key. */
-    public Move rename(NativeRange source, NativeRange target, boolean onlyIfAbsent) {
-        return move(source, target, !onlyIfAbsent, true);
-    }
-
-    /**
-     * Copies a value with its deadline to another key.
-     *
-     * @throws SynapException OUT_OF_MEMORY if the copy does not fit
-     */
-    public Move copy(NativeRange source, NativeRange target, boolean replace) {
-        long copied = bytes(source);
-        long present = bytes(target);
-        if (copied != 0 && (present == 0 || replace)) {
-            long growth = copied + target.length() - present;
-            access.admitEntry(Math.max(0, growth), source.address(), source.length());
-        }
-        return move(source, target, replace, false);
-    }
-
-    private Move move(NativeRange from, NativeRange to, boolean replace, boolean remove) {
-        long source = from.address();
-        int sourceLength = from.length();
-        long target = to.address();
-        int targetLength = to.length();
-        long shards = 1L << Slots.shardOf(source, sourceLength) | 1L << Slots.shardOf(target, targetLength);
-        access.ensureServing();
-        access.lock(shards);
-        try {
-            long entry = access.findLocked(source, sourceLength);
-            if (entry == 0) {
-                if (!remove) {
-                    access.missed(source, sourceLength);
-                }
-                return Move.SOURCE_ABSENT;
-            }
-            boolean same = sourceLength == targetLength && Memory.same(source, target, sourceLength);
-            if (same) {
-                return remove && replace ? Move.DONE : Move.TARGET_EXISTS;
-            }
-            if (!replace && access.findLocked(target, targetLength) != 0) {
-                return Move.TARGET_EXISTS;
-            }
-            batch.clear();
-            addCopyOf(entry, target, targetLength);
-            batch.event(remove ? KeyEvent.RENAME_TO : KeyEvent.COPY_TO);
-            if (remove) {
-                batch.add(OperationType.DELETE, 0, source, sourceLength, 0, 0, 0, 0);
-                batch.event(KeyEvent.RENAME_FROM);
-            }
-            access.applyLocked(batch);
-            return Move.DONE;
-        } finally {
-            access.unlock(shards);
-        }
-    }
-
-    /** The memory that a key and its value occupy; 0 if the key is absent. */
-    private long bytes(NativeRange key) {
-        long entry = access.peekEntry(key.address(), key.length());
-        try {
-            return entry == 0 ? 0 : Entry.bytes(entry);
-        } finally {
-            access.close();
-        }
-    }
-
-    private void addCopyOf(long entry, long target, int targetLength) {
-        int valueLength = Entry.valueLength(entry);
-        long deadline = Entry.deadline(entry);
-        int flags = withDeadline(deadline);
-        long operation = batch.reserve(EncodedOperation.prefixLength(flags) + targetLength + (long) valueLength);
-        long at =
-                EncodedOperation.putPrefix(operation, OperationType.SET, flags, targetLength, valueLength, deadline, 0);
-        Memory.copy(target, at, targetLength);
-        Entry.copyValue(entry, 0, valueLength, at + targetLength);
+    /** RENAME, COPY and MOVE. */
+    public KeyMoves moves() {
+        return moves;
     }
 
     /** Deletes all keys and returns their number. */

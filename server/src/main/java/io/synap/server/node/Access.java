@@ -34,13 +34,20 @@ public final class Access extends ShardHolder {
     private final ExpiredKeys expired = new ExpiredKeys();
     private final SessionWrites session;
     private final LogWaker waker;
+    private final RoomKeys rooms;
 
     Access(Node node, Admission admission) {
         super(node);
         this.admission = admission;
         this.waker = new LogWaker(log, node.repliesAwaitSync());
         this.session = new SessionWrites(node);
+        this.rooms = new RoomKeys(node, this);
         tick();
+    }
+
+    @Override
+    public RoomKeys rooms() {
+        return rooms;
     }
 
     /** Reads the clock for the operations that follow. Once per batch is enough. */
@@ -153,6 +160,7 @@ public final class Access extends ShardHolder {
     /** As {@link #write}, for operations without a key and those that have no memory limit. */
     Outcome writeTo(int index, long operation, ValueSink sink) {
         Shard shard = node.shard(index);
+        boolean meetsRoom = false;
         if (isOfGroup(operation)) {
             acquire(shard);
         } else {
@@ -160,7 +168,9 @@ public final class Access extends ShardHolder {
         }
         try {
             node.ensureServing();
-            if (isInUnit()) {
+            if (shard.streams().roomCount() != 0 && rooms.inTheWay(shard, operation) != null) {
+                meetsRoom = true;
+            } else if (isInUnit()) {
                 unit.ensureRoom(1, EncodedOperation.length(operation));
                 applyInUnit(shard, operation, sink, false);
             } else {
@@ -174,7 +184,7 @@ public final class Access extends ShardHolder {
         } finally {
             shard.unlock();
         }
-        return outcome;
+        return meetsRoom ? rooms.write(index, operation, sink, outcome) : outcome;
     }
 
     /**
@@ -240,9 +250,10 @@ public final class Access extends ShardHolder {
                 progress.wroteBefore(Long.numberOfTrailingZeros(shards));
                 return true;
             }
-            if (onlyIfAllAbsent && batch.anyKey((key, length) -> findLocked(key, length) != 0)) {
+            if (onlyIfAllAbsent && batch.anyKey((key, length) -> existsLocked(key, length))) {
                 return false;
             }
+            rooms.makeWay(batch);
             applyAll(batch, unit.depth == 1);
             return true;
         } finally {
@@ -283,10 +294,11 @@ public final class Access extends ShardHolder {
         stamp(batch);
         admission.admitOnDisk(batch);
         unit.locks.takeMore(batch.shards());
+        rooms.makeWay(batch);
         applyAll(batch, false);
     }
 
-    private void applyAll(OperationBatch batch, boolean stays) {
+    void applyAll(OperationBatch batch, boolean stays) {
         node.ensureServing();
         ensureServed(batch.shards());
         hasChanged = true;
@@ -345,7 +357,7 @@ public final class Access extends ShardHolder {
     }
 
     /** Applies an operation without a key to a set of shards, all of which are locked; returns the sum of the outcomes. */
-    private long applyToAll(long operation, long shards) {
+    long applyToAll(long operation, long shards) {
         node.ensureServing();
         long sum = 0;
         for (long rest = shards; rest != 0; rest &= rest - 1) {

@@ -2,7 +2,9 @@ package io.synap.server.node;
 
 import io.synap.engine.Shard;
 import io.synap.engine.ShardLock;
+import io.synap.engine.stream.Room;
 import io.synap.protocol.Slots;
+import io.synap.protocol.error.SynapException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
@@ -32,6 +34,8 @@ public final class Expiry implements AutoCloseable {
     private volatile boolean closed;
     /** The earliest deadline of the current round; used only by the thread. */
     private long nextDeadline;
+    /** Whether a room is the first that is due in the last shard; used only by the thread. */
+    private boolean isRoomDue;
 
     public Expiry(Node node, int intervalMillis, int batch) {
         this.node = node;
@@ -88,9 +92,22 @@ public final class Expiry implements AutoCloseable {
             if (!access.hasLogSpace(ExpiredKeys.OPERATION_BYTES_MAX) || !node.takesRemovals()) {
                 return false;
             }
-            expired.add(access.advance(index, batch).number());
+            long done = isRoomDue ? removeRoom(access, index) : access.advance(index, batch).number();
+            if (done == 0) {
+                return false;
+            }
+            expired.add(done);
         }
         return true;
+    }
+
+    private static int removeRoom(Access access, int index) {
+        try {
+            return access.rooms().removeExpired(index) ? 1 : 0;
+        } catch (SynapException notNow) {
+            // A shard is busy or has left, or the node does not write any more. The next round looks again.
+            return 0;
+        }
     }
 
     private boolean isDue(int index, long now) {
@@ -99,7 +116,9 @@ public final class Expiry implements AutoCloseable {
             return false;
         }
         try {
-            long next = shard.nextDeadline();
+            Room room = shard.streams().tables().firstToExpire();
+            isRoomDue = room != null && room.isExpired(now) && room.expiresAt() <= shard.nextDeadline();
+            long next = Math.min(shard.nextDeadline(), room == null ? Long.MAX_VALUE : room.expiresAt());
             nextDeadline = Math.min(nextDeadline, next);
             return next <= now;
         } finally {

@@ -2,10 +2,19 @@ package io.synap.server.node;
 
 import io.synap.engine.Shard;
 import io.synap.engine.kv.EntryVisitor;
+import io.synap.engine.stream.Room;
+import io.synap.engine.stream.RoomTables;
 import io.synap.protocol.Slots;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Visits the keys of all shards for one access. Confined to the thread of that access. */
 final class KeyScan {
+    /** In the cursor within a shard: its keys are done, and the rest is the number of the next room. */
+    private static final long ROOMS = 1L << 43;
+
+    private static final int NUMBERS_PER_CALL_MAX = 4096;
+
     private final Node node;
     private final LogProgress progress;
     private final ShardReader reader;
@@ -17,14 +26,20 @@ final class KeyScan {
     }
 
     /** See {@link Access#scan}. The lowest bits of the cursor are the shard, the others the cursor within the shard. */
-    long scan(long cursor, int countHint, long now, EntryVisitor visitor) {
+    long scan(long cursor, int countHint, long now, EntryVisitor visitor, Consumer<Room> roomVisitor) {
         int index = (int) (cursor & Slots.SHARDS - 1);
         Shard shard = node.shard(index);
         long inner = 0;
         if (shard.isServed()) {
             reader.acquire(shard);
             try {
-                inner = shard.scan(cursor >>> 6, countHint, now, visitor);
+                inner = cursor >>> 6;
+                if ((inner & ROOMS) != 0) {
+                    inner = scanRooms(shard.streams().tables(), inner & ROOMS - 1, countHint, roomVisitor);
+                } else {
+                    inner = shard.scan(inner, countHint, now, visitor);
+                    inner = inner == 0 && roomCount(shard) > 0 ? ROOMS : inner;
+                }
                 progress.observe(index);
             } finally {
                 shard.unlock();
@@ -36,8 +51,38 @@ final class KeyScan {
         return index + 1 == Slots.SHARDS ? 0 : index + 1;
     }
 
+    /** The number of rooms in the database; 0 if none can be a key for the client. */
+    private long roomCount(Shard shard) {
+        return reader.rooms().seesAny()
+                ? shard.streams().tables().of(reader.database()).count()
+                : 0;
+    }
+
+    private long scanRooms(RoomTables rooms, long from, int countHint, Consumer<Room> visitor) {
+        long end = Math.min(rooms.numberEnd(), from + NUMBERS_PER_CALL_MAX);
+        long number = from;
+        for (int left = Math.max(1, countHint); left > 0 && number < end; number++) {
+            Room room = rooms.byNumber(reader.database(), number);
+            if (room != null && reader.rooms().isKey(room)) {
+                visitor.accept(room);
+                left--;
+            }
+        }
+        return number < rooms.numberEnd() ? ROOMS | number : 0;
+    }
+
+    private @Nullable Room randomRoom(RoomTables rooms, long random) {
+        for (int i = 0; i < rooms.numberEnd(); i++) {
+            Room room = rooms.byNumber(reader.database(), Math.floorMod(random + i, rooms.numberEnd()));
+            if (room != null && reader.rooms().isKey(room)) {
+                return room;
+            }
+        }
+        return null;
+    }
+
     /** See {@link Access#randomEntry}. */
-    void random(long random, long now, EntryVisitor visitor) {
+    void random(long random, long now, EntryVisitor visitor, Consumer<Room> roomVisitor) {
         int first = (int) (random >>> 58);
         for (int i = 0; i < Slots.SHARDS; i++) {
             int index = first + i & Slots.SHARDS - 1;
@@ -48,6 +93,15 @@ final class KeyScan {
             reader.acquire(shard);
             try {
                 long entry = shard.randomEntry(random, now);
+                long rooms = roomCount(shard);
+                long all = rooms + shard.databases().keyCount(reader.database());
+                boolean takesRoom = rooms > 0 && (entry == 0 || Math.floorMod(random >>> 24, all) < rooms);
+                Room room = takesRoom ? randomRoom(shard.streams().tables(), random) : null;
+                if (room != null) {
+                    progress.observe(index);
+                    roomVisitor.accept(room);
+                    return;
+                }
                 if (entry != 0) {
                     progress.observe(index);
                     visitor.entry(entry);

@@ -6,7 +6,6 @@ import io.synap.engine.family.Family;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.memory.Memory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
@@ -76,7 +75,7 @@ public final class Node {
 
     private volatile @Nullable Replicas replicas;
     private volatile @Nullable Leadership leadership;
-    private volatile byte[] reservedRoom = new byte[0];
+    private final ServerRooms serverRooms;
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private volatile Consumer<Throwable> onFailure = reason -> {};
 
@@ -95,6 +94,7 @@ public final class Node {
             RandomGenerator random) {
         this.engine = engine;
         this.groups = new Groups(engine);
+        this.serverRooms = new ServerRooms(engine);
         this.holds = new LongHolds(engine);
         this.replaying = new UnitLocks(this);
         this.log = log;
@@ -260,6 +260,8 @@ public final class Node {
     private void ready(int shard, Family.Kind kind, byte[] name) {
         if (kind == Family.Kind.RECORD) {
             records.changed(name);
+        } else if (kind == Family.Kind.DATABASES) {
+            waiters.wakeAll(shard);
         } else if (kind == Family.Kind.SHARD) {
             groups.placed(shard);
             servingListeners.stream()
@@ -311,16 +313,20 @@ public final class Node {
 
     /** Lets only the server write to a room. There is one such room. */
     public void reserveRoom(byte[] name) {
-        reservedRoom = name.clone();
+        serverRooms.reserve(name);
+    }
+
+    public ServerRooms serverRooms() {
+        return serverRooms;
     }
 
     /** Whether only the server writes to a room. */
     boolean isReservedRoom(long name, int length) {
-        return Memory.same(name, length, reservedRoom);
+        return serverRooms.isReserved(name, length);
     }
 
     public boolean isReservedRoom(Bytes name) {
-        return Arrays.equals(name.toArray(), reservedRoom);
+        return serverRooms.isReserved(name.toArray());
     }
 
     /** The connected clients. */

@@ -5,6 +5,7 @@ import io.synap.engine.Shard;
 import io.synap.engine.ShardLock;
 import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.EntryVisitor;
+import io.synap.engine.stream.Room;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -14,6 +15,7 @@ import io.synap.protocol.operation.ValueType;
 import io.synap.server.notify.KeyEvent;
 import io.synap.server.notify.NotificationRecorder;
 import io.synap.server.time.NodeTime;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -332,7 +334,21 @@ public abstract sealed class ShardReader permits ShardHolder {
     }
 
     private boolean hasType(Shard shard, long entry, long key, int keyLength, ValueType type) {
-        return entry != 0 ? Entry.type(entry) == type : shard.streams().find(key, keyLength) == null;
+        return entry != 0 ? Entry.type(entry) == type : rooms().find(shard, key, keyLength) == null;
+    }
+
+    /** Whether a shard that this access has locked has a key, or a room that counts as one. */
+    public boolean existsLocked(long key, int keyLength) {
+        return findLocked(key, keyLength) != 0
+                || rooms().find(shard(Slots.shardOf(key, keyLength)), key, keyLength) != null;
+    }
+
+    /** The rules for rooms as keys. */
+    public abstract RoomKeys rooms();
+
+    /** Locks the shard of a room, and returns the room; null if it is absent or expired. {@link #close} must follow. */
+    public @Nullable Room openRoom(long name, int length) {
+        return open(name, length).streams().find(name, length, now);
     }
 
     /** As {@link #openEntry}, without an effect on the key's access statistics. */
@@ -370,7 +386,12 @@ public abstract sealed class ShardReader permits ShardHolder {
      * whole scan is visited at least once. The visitor runs under a shard's lock.
      */
     public long scan(long cursor, int countHint, EntryVisitor visitor) {
-        return keys.scan(cursor, countHint, now, visitor);
+        return scan(cursor, countHint, visitor, room -> {});
+    }
+
+    /** As {@link #scan(long, int, EntryVisitor)}, and visits the rooms that count as keys too. */
+    public long scan(long cursor, int countHint, EntryVisitor visitor, Consumer<Room> roomVisitor) {
+        return keys.scan(cursor, countHint, now, visitor, roomVisitor);
     }
 
     /** The number of keys in the database, including expired ones that were not removed yet. Locks one shard after the other. */
@@ -389,7 +410,12 @@ public abstract sealed class ShardReader permits ShardHolder {
 
     /** Visits the key that the random bits select; none if there are no keys. */
     public void randomEntry(long random, EntryVisitor visitor) {
-        keys.random(random, now, visitor);
+        randomEntry(random, visitor, room -> {});
+    }
+
+    /** As {@link #randomEntry(long, EntryVisitor)}; it can also visit a room that counts as a key. */
+    public void randomEntry(long random, EntryVisitor visitor, Consumer<Room> roomVisitor) {
+        keys.random(random, now, visitor, roomVisitor);
     }
 
     /** Whether notifications of missed keys are subscribed to. */

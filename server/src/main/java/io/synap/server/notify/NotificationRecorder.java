@@ -304,6 +304,7 @@ public final class NotificationRecorder {
         switch (type) {
             case OperationType.ROOM_CONFIGURE -> noteNewRoom();
             case OperationType.ROOM_DELETE -> add(KeyEvent.DEL);
+            case OperationType.ROOM_EXPIRED -> add(KeyEvent.EXPIRED);
             case OperationType.ROOM_APPEND -> {
                 noteNewRoom();
                 add(KeyEvent.XADD);

@@ -90,7 +90,7 @@ final class Call implements Request {
         missed = false;
         named = 0;
         from.client().executing(commandName);
-        access().select(from.client().database());
+        from.client().use(access());
     }
 
     /** A call for the commands within this one. */

@@ -2,6 +2,7 @@ package io.synap.server.resp;
 
 import io.synap.server.command.AccessControl;
 import io.synap.server.node.KeyWatch;
+import io.synap.server.node.Access;
 import io.synap.server.security.ConnectedClient;
 import io.synap.server.security.Identity;
 import java.util.List;
@@ -179,6 +180,12 @@ final class ClientState implements AccessControl.Client {
 
     int database() {
         return database;
+    }
+
+    /** Lets an access work for this client: in its database, and with the rooms that are keys for it. */
+    void use(Access access) {
+        access.select(database);
+        access.rooms().actFor(identity().rights());
     }
 
     void select(int number) {

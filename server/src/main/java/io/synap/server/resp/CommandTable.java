@@ -11,10 +11,9 @@ import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandFlag;
 import io.synap.server.command.CommandSpec;
 import io.synap.server.node.Access;
+import io.synap.server.node.WholeDatabases;
 import io.synap.server.stream.GroupCommands;
 import io.synap.server.stream.StreamCommands;
-import io.synap.server.topic.TopicCommands;
-import io.synap.server.topic.TopicLimits;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +30,8 @@ final class CommandTable {
         new StringCommands(reply).register(table);
         new SetCommands(reply).register(table);
         new LimitCommands().register(table);
-        new KeyCommands(rooms, new TopicCommands(access, TopicLimits.DEFAULTS)).register(table);
+        new KeyCommands().register(table);
+        new DatabaseCommands(new WholeDatabases(shared.node(), access)).register(table);
         new KeyspaceCommands(shared.node().newRandom()).register(table);
         CollectionCommands.Table collections =
                 (name, handler) -> table.add(name, call -> call.executeOrContinue(handler));
@@ -67,7 +67,7 @@ final class CommandTable {
 
     private static void addRooms(CommandTable table, RespShared shared, StreamCommands rooms, CommandMetrics metrics) {
         RoomReader reader = new RoomReader(rooms.access());
-        new RoomCommands(rooms, reader, shared).register(table);
+        new RoomCommands(rooms, reader).register(table);
         new RoomReads(reader).register(table);
         PublishedRoomCommands published = new PublishedRoomCommands(rooms, reader, shared);
         published.register(table);

@@ -213,6 +213,9 @@ final class FastPath {
         long entry = access.openEntry(key, keyLength);
         try {
             if (entry == 0) {
+                if (access.rooms().find(access.openShard(), key, keyLength) != null) {
+                    return NOT_FAST;
+                }
                 access.missed(key, keyLength);
                 reply.nullBulk();
                 metrics.missed(GET_INDEX);

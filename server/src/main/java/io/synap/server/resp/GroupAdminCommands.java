@@ -6,6 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.GroupOperation.Start;
 import io.synap.server.stream.EventIdText;
 import io.synap.server.stream.GroupCommands;
+import java.util.function.Supplier;
 
 /** XGROUP: creates, changes and deletes groups and their consumers. Confined to one event loop. */
 final class GroupAdminCommands {
@@ -69,15 +70,13 @@ final class GroupAdminCommands {
 
     private void create(Call call) {
         readOptions(call, true);
-        if (!createRoom) {
-            requireRoom(call);
+        if (!scope.reader().exists(call.nameAt(2)) && !createRoom) {
+            throw Call.error(NO_KEY);
         }
         Start start = start(call, id.read(call.argument(4), 0));
-        if (createRoom && !scope.reader().exists(call.nameAt(2))) {
-            scope.shared().settings().streams().ensureRoom(scope.shared().node().engine());
-        }
-        Outcome outcome =
-                groups.create(call.nameAt(2), call.argument(3), groups.plain(), start, entriesRead, createRoom);
+        Supplier<Outcome> create =
+                () -> groups.create(call.nameAt(2), call.argument(3), groups.plain(), start, entriesRead, createRoom);
+        Outcome outcome = createRoom ? scope.reader().creating(call, 2, create) : create.get();
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
             throw Call.error(NO_KEY);
         }

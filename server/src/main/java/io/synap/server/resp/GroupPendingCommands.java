@@ -65,7 +65,7 @@ final class GroupPendingCommands {
             Outcome outcome = acknowledge(call, progress.next(), ids);
             ErrorCode error = outcome.rejection();
             if (error == ErrorCode.ROOM_NOT_FOUND || error == ErrorCode.GROUP_NOT_FOUND) {
-                reader.notifyIfMissing(call.nameAt(1));
+                reader.look(call.nameAt(1));
                 call.missed();
                 break;
             }

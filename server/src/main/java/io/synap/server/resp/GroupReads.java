@@ -133,6 +133,12 @@ final class GroupReads {
     /** Writes the reply of a command that has waited: the events of the first room that has any. */
     private boolean answerWaiting(Reply reply, Request request, boolean last) {
         for (int i = 0; i < request.rooms.size(); i++) {
+            boolean isGone = reader.open(request.rooms.get(i)) == null;
+            reader.close();
+            if (isGone) {
+                reply.error("UNBLOCKED the stream key no longer exists");
+                return true;
+            }
             if (request.unread[i] && write(reply, request, i, 1, false)) {
                 return true;
             }

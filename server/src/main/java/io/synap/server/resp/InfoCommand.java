@@ -1,5 +1,6 @@
 package io.synap.server.resp;
 
+import io.synap.protocol.operation.EncodedOperation;
 import io.synap.server.command.InfoFields;
 import io.synap.server.node.Node;
 import io.synap.server.node.Role;
@@ -186,10 +187,14 @@ final class InfoCommand {
     }
 
     private void keyspace(Map<String, Object> lines) {
-        long keys = shared.node().engine().keyCount();
-        if (keys > 0) {
-            long expiring = shared.node().engine().expiringKeyCount();
-            lines.put("db0", "keys=" + keys + ",expires=" + expiring + ",avg_ttl=0");
+        for (int database = 0; database < EncodedOperation.DATABASES; database++) {
+            long keys = shared.node().engine().keyCount(database)
+                    + shared.node().serverRooms().otherCount(database);
+            if (keys > 0) {
+                long expiring = shared.node().engine().expiringKeyCount(database)
+                        + shared.node().engine().expiringRoomCount(database);
+                lines.put("db" + database, "keys=" + keys + ",expires=" + expiring + ",avg_ttl=0");
+            }
         }
     }
 }

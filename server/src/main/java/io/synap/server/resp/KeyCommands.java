@@ -1,36 +1,32 @@
 package io.synap.server.resp;
 
-import io.synap.engine.kv.Entry;
+import io.synap.engine.stream.Room;
+import io.synap.engine.stream.RoomTable;
+import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.OperationFlags;
+import io.synap.server.kv.KeyMoves;
+import io.synap.server.kv.KeyMoves.Kind;
+import io.synap.server.kv.KeyMoves.Order;
 import io.synap.server.kv.KvCommands.Move;
 import io.synap.server.node.Access;
 import io.synap.server.security.Domain;
 import io.synap.server.security.Permission;
-import io.synap.server.stream.StreamCommands;
-import io.synap.server.topic.TopicCommands;
+import org.jspecify.annotations.Nullable;
 
 /** Commands on keys and their deadlines. Confined to one event loop. */
 final class KeyCommands {
-    private final StreamCommands rooms;
-    private final TopicCommands topics;
-
-    KeyCommands(StreamCommands rooms, TopicCommands topics) {
-        this.rooms = rooms;
-        this.topics = topics;
-    }
-
     void register(CommandTable table) {
-        table.add("DEL", this::delete);
-        table.add("UNLINK", this::delete);
+        table.add("DEL", KeyCommands::delete);
+        table.add("UNLINK", KeyCommands::delete);
         table.add("EXISTS", call -> countPresent(call, false));
         table.add("TOUCH", call -> countPresent(call, true));
         table.add("TYPE", call -> call.reply().simple(KeyReader.type(call, 1)));
         table.add("RENAME", call -> rename(call, false));
         table.add("RENAMENX", call -> rename(call, true));
         table.add("COPY", KeyCommands::copy);
+        table.add("MOVE", call -> transfer(call, Kind.MOVE, 1, DatabaseCommands.number(call.smallInteger(2)), false));
         table.add("EXPIRE", call -> expire(call, ExpiryOption.EX));
         table.add("PEXPIRE", call -> expire(call, ExpiryOption.PX));
         table.add("EXPIREAT", call -> expire(call, ExpiryOption.EXAT));
@@ -45,9 +41,9 @@ final class KeyCommands {
     }
 
     /** Deletes keys; if a key is absent, the room with its name. */
-    private void delete(Call call) {
+    private static void delete(Call call) {
         Progress progress = call.progress();
-        if (progress.next() == 1) {
+        if (progress.next() == 1 && call.count() > 2) {
             requireAll(call);
         }
         while (progress.next() < call.count()) {
@@ -57,13 +53,8 @@ final class KeyCommands {
             }
             boolean removed =
                     call.kv().delete(call.nameAt(key), 0, 0, Access.noSink()).applied();
-            if (!removed && isRoom(call, key)) {
-                call.require(Domain.STREAM, Permission.CONFIGURE, key);
-                int groups = topics.roomReaderCount(name(call, key));
-                if (groups > 0 && !call.hasLogSpace(TopicCommands.bytesMax(groups))) {
-                    return;
-                }
-                removed = topics.deleteRoom(name(call, key));
+            if (!removed && call.count() == 2) {
+                requireIfRoom(call, key);
             }
             progress.did(removed ? 1 : 0);
         }
@@ -71,33 +62,34 @@ final class KeyCommands {
     }
 
     /** Refuses the command before it has removed anything. */
-    private void requireAll(Call call) {
+    private static void requireAll(Call call) {
         boolean mayRemoveRooms = call.allowed().rights().allowAll(Domain.STREAM, Permission.CONFIGURE);
-        if (call.count() == 2 || (call.allowed().isAll() && mayRemoveRooms)) {
-            return;
-        }
         for (int i = 1; i < call.count(); i++) {
-            if (!mayRemoveRooms && isRoom(call, i) && !isKey(call, i)) {
-                call.require(Domain.STREAM, Permission.CONFIGURE, i);
+            int shard = Slots.shardOf(call.key(i), call.length(i));
+            RoomTable rooms = call.loop()
+                    .node()
+                    .engine()
+                    .shard(shard)
+                    .streams()
+                    .tables()
+                    .of(call.access().database());
+            if (mayRemoveRooms ? rooms.marked().iterator().hasNext() : rooms.count() > 0) {
+                requireIfRoom(call, i);
             }
-            var _ = call.key(i);
         }
     }
 
-    private static boolean isKey(Call call, int index) {
-        boolean found = call.access().peekEntry(call.key(index), call.length(index)) != 0;
-        call.access().close();
-        return found;
-    }
-
-    private boolean isRoom(Call call, int index) {
-        boolean found = rooms.open(call.nameAt(index)) != null;
-        rooms.close();
-        return found;
-    }
-
-    private static Bytes name(Call call, int index) {
-        return Bytes.of(call.nameAt(index));
+    /** @throws SynapException NO_PERMISSION if only a room has the name, and the client may not remove it as a key */
+    private static void requireIfRoom(Call call, int index) {
+        Access access = call.access();
+        Room room = access.openRoom(call.key(index), call.length(index));
+        try {
+            if (room != null && access.openShard().peek(call.key(index), call.length(index), access.now()) == 0) {
+                access.rooms().require(Permission.CONFIGURE, room.database(), room.name());
+            }
+        } finally {
+            access.close();
+        }
     }
 
     private static void countPresent(Call call, boolean use) {
@@ -112,10 +104,17 @@ final class KeyCommands {
     }
 
     private static void rename(Call call, boolean onlyIfAbsent) {
-        if (!hasRoomForCopy(call)) {
+        Move move = execute(
+                call,
+                new Order(
+                        Kind.RENAME,
+                        call.nameAt(1),
+                        call.nameAt(2),
+                        call.access().database(),
+                        !onlyIfAbsent));
+        if (move == null) {
             return;
         }
-        Move move = call.kv().rename(call.nameAt(1), call.nameAt(2), onlyIfAbsent);
         if (move == Move.SOURCE_ABSENT) {
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }
@@ -128,38 +127,42 @@ final class KeyCommands {
 
     private static void copy(Call call) {
         boolean replace = false;
+        int database = call.access().database();
         for (int i = 3; i < call.count(); i++) {
             if (call.is(i, "REPLACE")) {
                 replace = true;
             } else if (call.is(i, "DB") && i + 1 < call.count()) {
-                if (call.smallInteger(++i) != 0) {
-                    throw new SynapException(ErrorCode.DB_OUT_OF_RANGE);
-                }
+                database = DatabaseCommands.number(call.smallInteger(++i));
             } else {
                 throw Call.syntax();
             }
         }
-        if (call.same(1, 2)) {
-            throw Call.error("source and destination objects are the same");
-        }
-        if (!hasRoomForCopy(call)) {
-            return;
-        }
-        Move move = call.kv().copy(call.nameAt(1), call.nameAt(2), replace);
-        call.reply().integer(move == Move.DONE);
+        transfer(call, Kind.COPY, 2, database, replace);
     }
 
-    /** The log record contains the value. */
-    private static boolean hasRoomForCopy(Call call) {
-        Access access = call.access();
-        long bytes = call.length(1) + (long) call.length(2);
-        long entry = access.peekEntry(call.key(1), call.length(1));
-        try {
-            bytes += entry == 0 ? 0 : Entry.valueLength(entry);
-        } finally {
-            access.close();
+    private static void transfer(Call call, Kind kind, int target, int database, boolean replace) {
+        if (call.same(1, target) && database == call.access().database()) {
+            throw Call.error("source and destination objects are the same");
         }
-        return call.hasLogSpace(bytes);
+        if (kind == Kind.COPY && isRoom(call)) {
+            call.loop().settings().streams().ensureRoom(call.loop().node().engine());
+        }
+        Move move = execute(call, new Order(kind, call.nameAt(1), call.nameAt(target), database, replace));
+        if (move != null) {
+            call.reply().integer(move == Move.DONE);
+        }
+    }
+
+    private static boolean isRoom(Call call) {
+        boolean found = call.access().openRoom(call.key(1), call.length(1)) != null;
+        call.access().close();
+        return found;
+    }
+
+    /** Null if the command has to wait for the log. */
+    private static @Nullable Move execute(Call call, Order order) {
+        KeyMoves moves = call.kv().moves();
+        return call.hasLogSpace(moves.logBytes(order)) ? moves.execute(order) : null;
     }
 
     private static void expire(Call call, ExpiryOption unit) {

@@ -1,10 +1,13 @@
 package io.synap.server.resp;
 
 import io.synap.engine.kv.Entry;
+import io.synap.engine.stream.Room;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.node.Access;
-import io.synap.server.security.Domain;
 import io.synap.server.security.Permission;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** Reads one key; shared by several commands. Stateless. */
 public final class KeyReader {
@@ -33,7 +36,7 @@ public final class KeyReader {
         int length = call.length(argument);
         long entry = use ? access.openEntry(key, length) : access.peekEntry(key, length);
         try {
-            boolean found = entry != 0 || isRoom(call, key, length);
+            boolean found = entry != 0 || room(call, key, length) != null;
             if (!found) {
                 access.missed(key, length);
             }
@@ -43,10 +46,11 @@ public final class KeyReader {
         }
     }
 
-    /** Whether the open shard has a room of this name that the client may know of. */
-    private static boolean isRoom(Call call, long name, int length) {
-        return call.access().openShard().streams().find(name, length) != null
-                && call.allowed().rights().allow(Domain.STREAM, Permission.READ, name, length);
+    /** The room of this name in the open shard, if the client may read it. It can be one of the server's. */
+    private static @Nullable Room room(Call call, long name, int length) {
+        Access access = call.access();
+        Room room = access.openShard().streams().find(name, length, access.now());
+        return room != null && access.rooms().may(Permission.READ, room) ? room : null;
     }
 
     /** The type for TYPE. If a key and a room have the same name, it is that of the key. */
@@ -59,7 +63,7 @@ public final class KeyReader {
             if (entry != 0) {
                 return Entry.type(entry).text();
             }
-            if (isRoom(call, key, length)) {
+            if (room(call, key, length) != null) {
                 return "stream";
             }
             access.missed(key, length);
@@ -88,12 +92,33 @@ public final class KeyReader {
         Access access = call.access();
         long entry = access.peekEntry(call.key(argument), call.length(argument));
         try {
-            if (entry == 0) {
+            if (entry != 0) {
+                return Entry.deadline(entry);
+            }
+            Room room = room(call, call.key(argument), call.length(argument));
+            if (room == null) {
                 access.missed(call.key(argument), call.length(argument));
             }
-            return entry == 0 ? -1 : Entry.deadline(entry);
+            return room == null ? -1 : room.expiresAt();
         } finally {
             access.close();
+        }
+    }
+
+    /** Lets one of two readers reply for a key or for a room, without counting as a use. The reply is null if neither exists. */
+    static void inspect(Call call, int argument, LongConsumer ofEntry, Consumer<Room> ofRoom) {
+        long entry = call.access().peekEntry(call.key(argument), call.length(argument));
+        try {
+            Room room = room(call, call.key(argument), call.length(argument));
+            if (entry != 0) {
+                ofEntry.accept(entry);
+            } else if (room != null) {
+                ofRoom.accept(room);
+            } else {
+                call.reply().nullBulk();
+            }
+        } finally {
+            call.access().close();
         }
     }
 }

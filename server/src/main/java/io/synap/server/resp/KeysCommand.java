@@ -35,7 +35,7 @@ final class KeysCommand {
         this.gathered = loop.newReply(call.reply().isResp3());
         this.arguments = SlowLog.cut(call.arguments());
         this.collector = new KeyCollector(
-                gathered, call.allowed(), new Glob(call.arguments().bytes(1)), false);
+                gathered, call.allowed(), new Glob(call.arguments().bytes(1)), null);
     }
 
     static void execute(Call call) {
@@ -95,10 +95,10 @@ final class KeysCommand {
     private void visit(long untilNanos) {
         Access access = loop.access();
         access.tick();
-        access.select(connection.client().database());
+        connection.client().use(access);
         int steps = 0;
         do {
-            cursor = access.scan(cursor, STEP_KEYS, collector);
+            cursor = access.scan(cursor, STEP_KEYS, collector, collector::room);
             steps++;
         } while (cursor != 0 && (steps % STEPS_PER_LOOK != 0 || System.nanoTime() - untilNanos < 0));
         awaited = Math.max(awaited, access.takeAwaited());

@@ -2,10 +2,12 @@ package io.synap.server.resp;
 
 import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.EntryVisitor;
+import io.synap.engine.stream.Room;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.command.AllowedNames;
+import io.synap.server.value.NativeText;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -25,16 +27,13 @@ final class KeyspaceCommands {
         table.add("SCAN", KeyspaceCommands::scan);
         table.add("KEYS", KeysCommand::execute);
         table.add("RANDOMKEY", this::randomKey);
-        table.add("DBSIZE", call -> call.reply().integer(call.access().keyCount()));
-        table.add("FLUSHALL", KeyspaceCommands::flush);
-        table.add("FLUSHDB", KeyspaceCommands::flush);
     }
 
     private static void scan(Call call) {
         long cursor = cursor(call.text(1));
         int count = SCAN_COUNT;
         @Nullable Glob match = null;
-        boolean otherType = false;
+        @Nullable String type = null;
         for (int i = 2; i < call.count(); i += 2) {
             if (i + 1 == call.count()) {
                 throw Call.syntax();
@@ -48,16 +47,16 @@ final class KeyspaceCommands {
             } else if (call.is(i, "MATCH")) {
                 match = new Glob(call.arguments().bytes(i + 1));
             } else if (call.is(i, "TYPE")) {
-                otherType = !call.is(i + 1, "STRING");
+                type = call.text(i + 1);
             } else {
                 throw Call.syntax();
             }
         }
         Reply keys = call.loop().newReply(call.reply().isResp3());
         try {
-            KeyCollector collector = new KeyCollector(keys, call.allowed(), match, otherType);
+            KeyCollector collector = new KeyCollector(keys, call.allowed(), match, type);
             do {
-                cursor = call.access().scan(cursor, count - collector.visited, collector);
+                cursor = call.access().scan(cursor, count - collector.visited, collector, collector::room);
             } while (cursor != 0 && collector.visited < count);
             call.reply().array(2);
             call.reply().bulk(Long.toUnsignedString(cursor));
@@ -79,19 +78,11 @@ final class KeyspaceCommands {
 
     private void randomKey(Call call) {
         Reply reply = call.reply();
-        KeyCollector one = new KeyCollector(reply, AllowedNames.ALL, null, false);
-        call.access().randomEntry(random.nextLong(), one);
+        KeyCollector one = new KeyCollector(reply, AllowedNames.ALL, null, null);
+        call.access().randomEntry(random.nextLong(), one, one::room);
         if (one.taken == 0) {
             reply.nullBulk();
         }
-    }
-
-    private static void flush(Call call) {
-        if (call.count() > 2 || (call.count() == 2 && !call.is(1, "SYNC") && !call.is(1, "ASYNC"))) {
-            throw Call.syntax();
-        }
-        call.kv().flushAll();
-        call.reply().ok();
     }
 
     /** Writes the visited keys that match. */
@@ -99,23 +90,36 @@ final class KeyspaceCommands {
         private final Reply into;
         private final AllowedNames allowed;
         private final @Nullable Glob match;
-        private final boolean none;
+        /** Null for every type. */
+        private final @Nullable String type;
+
+        private @Nullable NativeText roomName;
         private int visited;
         private int taken;
 
-        KeyCollector(Reply into, AllowedNames allowed, @Nullable Glob match, boolean none) {
+        KeyCollector(Reply into, AllowedNames allowed, @Nullable Glob match, @Nullable String type) {
             this.allowed = allowed;
             this.into = into;
             this.match = match;
-            this.none = none;
+            this.type = type;
         }
 
         @Override
         public void entry(long entry) {
+            visit(Entry.key(entry), Entry.keyLength(entry), Entry.type(entry).text());
+        }
+
+        void room(Room room) {
+            NativeText name = roomName == null ? new NativeText() : roomName;
+            roomName = name.set(room.name());
+            visit(name.address(), name.length(), "stream");
+        }
+
+        private void visit(long key, int length, String itsType) {
             visited++;
-            long key = Entry.key(entry);
-            int length = Entry.keyLength(entry);
-            if (!none && (match == null || match.matches(key, length)) && allowed.contains(key, length)) {
+            if ((type == null || type.equalsIgnoreCase(itsType))
+                    && (match == null || match.matches(key, length))
+                    && allowed.contains(key, length)) {
                 taken++;
                 into.bulk(key, length);
             }

@@ -8,6 +8,7 @@ import io.synap.server.node.Access;
 import io.synap.server.node.RequestMemory;
 import io.synap.server.node.ShardAwayException;
 import io.synap.server.node.ShardBusyException;
+import io.synap.server.security.Rights;
 import io.synap.server.socket.TimeSlices;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -63,7 +64,7 @@ final class LocalCaller implements Caller {
                 complete(reply);
             }
         } finally {
-            access.select(0);
+            leave();
             progress = call.takeProgress();
             reply.discard();
         }
@@ -72,6 +73,12 @@ final class LocalCaller implements Caller {
         } else if (suspension == null) {
             postpone();
         }
+    }
+
+    /** The named commands share the access. They use database 0, and no room is a key for them. */
+    private void leave() {
+        access.select(0);
+        access.rooms().actFor(Rights.NONE);
     }
 
     private Reply beginReply() {
@@ -112,7 +119,7 @@ final class LocalCaller implements Caller {
         } catch (RuntimeException wrong) {
             failed(wrong);
         } finally {
-            access.select(0);
+            leave();
             access.endBatch();
         }
     }

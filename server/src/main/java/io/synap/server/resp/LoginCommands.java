@@ -200,7 +200,6 @@ final class LoginCommands {
             call.connection().subscriptions().clear();
         }
         client.reset();
-        call.access().select(0);
         call.loop().identified(call.connection(), authenticator.guest());
         call.reply().speak(false);
         call.reply().simple("RESET");

@@ -1,9 +1,10 @@
 package io.synap.server.resp;
 
+import io.synap.engine.collection.Items;
 import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.stream.Event;
 import io.synap.protocol.resp.RespText;
-import java.util.function.LongConsumer;
 
 /** OBJECT: how Redis would store a value, which some tools request. Confined to one event loop. */
 final class ObjectCommands {
@@ -24,10 +25,17 @@ final class ObjectCommands {
     }
 
     private static void encoding(Call call) {
-        inspect(call, entry -> call.reply().bulk(encodingOf(entry)));
+        KeyReader.inspect(
+                call,
+                2,
+                entry -> call.reply().bulk(encodingOf(entry)),
+                room -> call.reply().bulk("stream"));
     }
 
     private static String encodingOf(long entry) {
+        if (!Entry.isString(entry)) {
+            return Items.encoding(entry);
+        }
         if (isInteger(entry)) {
             return "int";
         }
@@ -35,49 +43,52 @@ final class ObjectCommands {
     }
 
     private static boolean isInteger(long entry) {
-        return !Entry.isLarge(entry) && RespText.isLong(Entry.value(entry), Entry.valueLength(entry));
+        return Entry.isString(entry)
+                && !Entry.isLarge(entry)
+                && RespText.isLong(Entry.value(entry), Entry.valueLength(entry));
     }
 
     private static void references(Call call) {
-        inspect(call, entry -> {
-            long value = isInteger(entry) ? RespText.toLong(Entry.value(entry), Entry.valueLength(entry)) : -1;
-            boolean isShared = value >= 0 && value < SHARED_INTEGERS;
-            call.reply().integer(isShared ? Integer.MAX_VALUE : 1);
-        });
+        KeyReader.inspect(
+                call,
+                2,
+                entry -> {
+                    long value = isInteger(entry) ? RespText.toLong(Entry.value(entry), Entry.valueLength(entry)) : -1;
+                    boolean isShared = value >= 0 && value < SHARED_INTEGERS;
+                    call.reply().integer(isShared ? Integer.MAX_VALUE : 1);
+                },
+                room -> call.reply().integer(1));
     }
 
+    /** Reads of a room are not recorded, so it is idle since its last event. */
     private static void idleTime(Call call) {
-        inspect(call, entry -> {
-            if (countsFrequency(call)) {
-                throw Call.error("An LFU maxmemory policy is selected, idle time not tracked." + SWITCHING);
-            }
-            call.reply().integer(Entry.idleMillis(entry, call.access().now()) / 1000);
-        });
+        long now = call.access().now();
+        KeyReader.inspect(
+                call,
+                2,
+                entry -> idleTime(call, Entry.idleMillis(entry, now)),
+                room -> idleTime(call, now - (room.length() == 0 ? room.created() : Event.time(room.lastEvent()))));
+    }
+
+    private static void idleTime(Call call, long millis) {
+        if (countsFrequency(call)) {
+            throw Call.error("An LFU maxmemory policy is selected, idle time not tracked." + SWITCHING);
+        }
+        call.reply().integer(Math.max(0, millis) / 1000);
     }
 
     private static void frequency(Call call) {
-        inspect(call, entry -> {
-            if (!countsFrequency(call)) {
-                throw Call.error("An LFU maxmemory policy is not selected, access frequency not tracked." + SWITCHING);
-            }
-            call.reply().integer(Entry.accessFrequency(entry));
-        });
+        KeyReader.inspect(call, 2, entry -> frequency(call, Entry.accessFrequency(entry)), room -> frequency(call, 0));
+    }
+
+    private static void frequency(Call call, int frequency) {
+        if (!countsFrequency(call)) {
+            throw Call.error("An LFU maxmemory policy is not selected, access frequency not tracked." + SWITCHING);
+        }
+        call.reply().integer(frequency);
     }
 
     private static boolean countsFrequency(Call call) {
         return call.loop().node().budget().policy() == EvictionPolicy.ALLKEYS_LFU;
-    }
-
-    private static void inspect(Call call, LongConsumer reader) {
-        long entry = call.access().peekEntry(call.key(2), call.length(2));
-        try {
-            if (entry == 0) {
-                call.reply().nullBulk();
-            } else {
-                reader.accept(entry);
-            }
-        } finally {
-            call.access().close();
-        }
     }
 }

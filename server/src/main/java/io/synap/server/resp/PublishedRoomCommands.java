@@ -1,5 +1,6 @@
 package io.synap.server.resp;
 
+import io.synap.protocol.memory.NativeRange;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.stream.FieldCursor;
@@ -56,10 +57,14 @@ final class PublishedRoomCommands {
     }
 
     private Outcome create(Call call, Mode mode) {
-        if (!reader.exists(call.nameAt(1))) {
+        NativeRange room = call.nameAt(1);
+        // As over HTTP, a key with the name is not in the way.
+        boolean isMissing = reader.open(room.toArray()) == null;
+        reader.close();
+        if (isMissing) {
             shared.settings().streams().ensureRoom(shared.node().engine());
         }
-        return rooms.configure(call.nameAt(1), mode, UNCHANGED);
+        return rooms.configure(room, mode, UNCHANGED);
     }
 
     /** SPUBLISH room event data: replies with the event's offset. */

@@ -220,6 +220,7 @@ final class RespLoop {
         ClientState client = connection.client();
         shared.monitors().end(connection);
         client.who().identity(identity, client.isSubscriber());
+        client.use(access);
         fastPath.beginBatch(connection.client());
     }
 
@@ -268,7 +269,7 @@ final class RespLoop {
         long before = commandCount;
         noted = access.lastWrite();
         access.tick();
-        access.select(connection.client().database());
+        connection.client().use(access);
         pauses.look();
         slow.begin(began);
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
@@ -354,7 +355,7 @@ final class RespLoop {
     boolean answer(RespConnection connection, long awaited, BlockingCommand.Attempt attempt) {
         noted = access.lastWrite();
         access.tick();
-        access.select(connection.client().database());
+        connection.client().use(access);
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
         executing = true;
         try {
@@ -397,7 +398,7 @@ final class RespLoop {
             throw new IllegalStateException("the request of a postponed command is missing");
         }
         access.tick();
-        access.select(connection.client().database());
+        connection.client().use(access);
         if (!dispatch(connection, started.arguments())) {
             started.hold();
         }

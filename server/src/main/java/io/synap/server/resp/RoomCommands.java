@@ -24,7 +24,6 @@ final class RoomCommands {
 
     private final StreamCommands rooms;
     private final RoomReader reader;
-    private final RespShared shared;
     private final TrimArguments options = new TrimArguments();
     private final EventIdText start = new EventIdText();
     private final EventIdText end = new EventIdText();
@@ -32,10 +31,9 @@ final class RoomCommands {
     private long addedMillis;
     private long addedSequence;
 
-    RoomCommands(StreamCommands rooms, RoomReader reader, RespShared shared) {
+    RoomCommands(StreamCommands rooms, RoomReader reader) {
         this.rooms = rooms;
         this.reader = reader;
-        this.shared = shared;
     }
 
     void register(CommandTable table) {
@@ -60,10 +58,10 @@ final class RoomCommands {
         // Rooms nearly always exist, so the limit of rooms is checked only when one is missing.
         Outcome outcome = append(call, idAt, false);
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND && !options.existingOnly) {
-            shared.settings().streams().ensureRoom(shared.node().engine());
-            outcome = append(call, idAt, true);
+            outcome = reader.creating(call, 1, () -> append(call, idAt, true));
         }
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
+            var _ = reader.exists(call.nameAt(1));
             call.missed();
             call.reply().nullBulk();
         } else if (!call.rejected(outcome)) {
@@ -211,6 +209,7 @@ final class RoomCommands {
         Outcome outcome = rooms.trim(call.nameAt(1), options.trim());
         boolean missing = outcome.rejection() == ErrorCode.ROOM_NOT_FOUND;
         if (missing) {
+            var _ = reader.exists(call.nameAt(1));
             call.missed();
         }
         call.reply().integer(missing ? 0 : outcome.number());
@@ -238,6 +237,7 @@ final class RoomCommands {
         }
         Outcome outcome = rooms.setId(call.nameAt(1), start, entriesAdded, end);
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
+            var _ = reader.exists(call.nameAt(1));
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }
         if (!call.rejected(outcome)) {

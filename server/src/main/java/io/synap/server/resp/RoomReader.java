@@ -1,14 +1,19 @@
 package io.synap.server.resp;
 
+import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.memory.LargeValue;
 import io.synap.engine.stream.Room;
 import io.synap.engine.stream.StreamSpace;
+import io.synap.protocol.Slots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.server.node.Access;
 import io.synap.server.value.NativeText;
 import java.util.Objects;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reads events of rooms while their shard is locked and writes them into replies. Confined to one event loop. */
@@ -40,12 +45,25 @@ final class RoomReader {
         return events;
     }
 
-    /** Locks a room's shard and returns the room, or null when it is missing. The caller must call {@link #close}. */
+    /**
+     * Locks a room's shard and returns the room, or null when it is missing. The caller must call {@link #close}.
+     *
+     * @throws SynapException WRONG_TYPE if only a key has the name; then no shard is open
+     */
     @Nullable
     Room open(NativeRange room) {
+        Room found = openAny(room);
+        if (found == null && access.rooms().isOtherKey(access.openShard(), room.address(), room.length())) {
+            close();
+            throw new SynapException(ErrorCode.WRONG_TYPE);
+        }
+        return found;
+    }
+
+    private @Nullable Room openAny(NativeRange room) {
         StreamSpace opened = access.open(room.address(), room.length()).streams();
         space = opened;
-        return opened.find(room.address(), room.length());
+        return opened.find(room.address(), room.length(), access.now());
     }
 
     /** As {@link #open(NativeRange)}, and publishes a keyspace notification when the room is missing. */
@@ -58,18 +76,16 @@ final class RoomReader {
         return found;
     }
 
-    /** Publishes a keyspace notification when the room is missing. */
-    void notifyIfMissing(NativeRange room) {
-        if (access.tellsMisses()) {
-            var _ = openToRead(room);
-            close();
-        }
+    /** As {@link #openToRead(NativeRange)}, for a command that only needs the error or the notification. */
+    void look(NativeRange room) {
+        var _ = openToRead(room);
+        close();
     }
 
-    /** As {@link #open(NativeRange)}. */
+    /** As {@link #open(NativeRange)}, for a command that has begun. A key with the name is no error. */
     @Nullable
     Room open(byte[] room) {
-        return open(name.set(room));
+        return openAny(name.set(room));
     }
 
     /** As {@link #openToRead(NativeRange)}. */
@@ -82,6 +98,24 @@ final class RoomReader {
         access.close();
     }
 
+    /**
+     * Executes a write that creates the room of an argument if it is missing. No key can get the name meanwhile.
+     *
+     * @throws SynapException WRONG_TYPE; LIMIT_REACHED if there are too many rooms
+     */
+    Outcome creating(Call call, int room, Supplier<Outcome> write) {
+        access.begin(1L << Slots.shardOf(call.key(room), call.length(room)));
+        try {
+            if (!exists(call.nameAt(room))) {
+                call.loop().settings().streams().ensureRoom(call.loop().node().engine());
+            }
+            return write.get();
+        } finally {
+            access.commit();
+        }
+    }
+
+    /** @throws SynapException WRONG_TYPE if only a key has the name */
     boolean exists(NativeRange room) {
         boolean found = open(room) != null;
         close();

@@ -59,7 +59,7 @@ final class RoomReads {
         Request request = new Request(options.rooms, options.count == 0 ? Long.MAX_VALUE : options.count);
         for (int i = 0; i < options.rooms; i++) {
             int room = options.firstRoom + i;
-            reader.notifyIfMissing(call.nameAt(room));
+            reader.look(call.nameAt(room));
             readId(call, room, options.id(i));
             request.names.add(call.arguments().bytes(room));
             request.millis[i] = id.millis();

@@ -1,6 +1,7 @@
 package io.synap.server.resp;
 
 import io.synap.engine.kv.Entry;
+import io.synap.engine.stream.RoomCopies;
 import io.synap.server.node.Node;
 import io.synap.server.security.Domain;
 import io.synap.server.security.Permission;
@@ -81,16 +82,11 @@ final class ServerCommands {
                 throw Call.syntax();
             }
         }
-        long entry = call.access().peekEntry(call.key(2), call.length(2));
-        try {
-            if (entry == 0) {
-                call.reply().nullBulk();
-            } else {
-                call.reply().integer(Entry.bytes(entry));
-            }
-        } finally {
-            call.access().close();
-        }
+        KeyReader.inspect(
+                call,
+                2,
+                entry -> call.reply().integer(Entry.bytes(entry)),
+                room -> call.reply().integer(RoomCopies.bytes(room)));
     }
 
     private void memoryDoctor(Call call) {

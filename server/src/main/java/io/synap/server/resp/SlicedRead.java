@@ -98,7 +98,7 @@ final class SlicedRead {
         long began = System.nanoTime();
         try {
             loop.access().tick();
-            loop.access().select(connection.client().database());
+            connection.client().use(loop.access());
             while (position < parts.size() && System.nanoTime() - began < TimeSlices.SLICE_NANOS) {
                 slice(parts.get(position));
             }

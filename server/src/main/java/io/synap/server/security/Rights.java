@@ -30,7 +30,9 @@ public final class Rights {
     private static final Pattern WILDCARDS = Pattern.compile("\\[[^]\\\\]*(?<!-)]|\\[.*|\\\\.?|[*?>#]", Pattern.DOTALL);
 
     /** The start of names of rooms that can be earlier audit logs, so that they stay hidden after a change of the setting. */
-    private static final byte[] AUDIT_ROOMS = "synap-audit".getBytes(StandardCharsets.UTF_8);
+    public static final String AUDIT_PREFIX = "synap-audit";
+
+    private static final byte[] AUDIT_ROOMS = AUDIT_PREFIX.getBytes(StandardCharsets.UTF_8);
 
     private static final int DOMAINS = Domain.values().length;
     private static final int PERMISSIONS = Permission.values().length;
@@ -142,6 +144,11 @@ public final class Rights {
     /** Whether the permission holds for every name. */
     public boolean allowAll(Domain domain, Permission permission) {
         return everything[index(domain, permission)];
+    }
+
+    /** Whether the permission holds for every room, except perhaps audit logs. */
+    public boolean allowAllRooms(Permission permission) {
+        return allowPattern(index(Domain.STREAM, permission), "*");
     }
 
     /** Whether the permission may hold for a name; if not, it holds for none. */

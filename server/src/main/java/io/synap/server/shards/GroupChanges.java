@@ -127,7 +127,7 @@ final class GroupChanges {
             Shard shard = node.engine().shard(index);
             long count =
                     shard.keyCount() + shard.queues().count() + shard.topics().topicCount();
-            for (Room room : shard.streams().all()) {
+            for (Room room : shard.streams().tables().all()) {
                 count += node.isReservedRoom(Bytes.of(room.name())) ? 0 : 1;
             }
             if (count > 0) {

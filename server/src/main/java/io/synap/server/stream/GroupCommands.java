@@ -93,7 +93,7 @@ public final class GroupCommands {
 
     private boolean exists(NativeRange room, NativeRange group) {
         try {
-            Room found = access.open(room.address(), room.length()).streams().find(room.address(), room.length());
+            Room found = access.openRoom(room.address(), room.length());
             return find(found == null ? null : found.groups(), group) != null;
         } finally {
             access.close();
@@ -182,7 +182,7 @@ public final class GroupCommands {
      * @throws SynapException ROOM_NOT_FOUND
      */
     public <T extends @Nullable Object> T inspectAll(NativeRange room, Function<@Nullable RoomGroups, T> reader) {
-        Room found = access.open(room.address(), room.length()).streams().find(room.address(), room.length());
+        Room found = access.openRoom(room.address(), room.length());
         try {
             if (found == null) {
                 throw new SynapException(ErrorCode.ROOM_NOT_FOUND);

@@ -267,7 +267,7 @@ public final class StreamCommands {
 
     /** Locks a room's shard and returns the room, or null when it is missing. The caller must call {@link #close}. */
     public @Nullable Room open(NativeRange room) {
-        return access.open(room.address(), room.length()).streams().find(room.address(), room.length());
+        return access.openRoom(room.address(), room.length());
     }
 
     /** Unlocks what {@link #open} locked. */

@@ -24,7 +24,7 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
     public static final StreamLimits DEFAULTS = new StreamLimits(1024 * 1024, 100_000, 10_000);
 
     /** @throws SynapException INVALID_ARGUMENT when the name of a room to create is too long */
-    static void checkName(int length) {
+    public static void checkName(int length) {
         if (length > ROOM_NAME_BYTES_MAX) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT, "a room's name has at most " + ROOM_NAME_BYTES_MAX + " bytes");

@@ -1,5 +1,6 @@
 package io.synap.server.feed;
 
+import io.synap.server.kv.KeyMoves;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -124,7 +125,7 @@ final class ChangeFeedTest {
             node.set("{a}long", "x".repeat(OperationChanges.VALUE_BYTES_MAX + 1));
             node.write(new KvOperation.Expire(n, 5, KvOperation.ExpireRule.ALWAYS));
             node.write(new KvOperation.Delete(Bytes.utf8("{a}k"), new KvOperation.Condition.Always(), true, false));
-            node.commands().rename(new NativeText().set("{a}long"), new NativeText().set("{a}name"), false);
+            rename(node, "{a}long", "{a}name");
             node.commands().flushAll();
             node.end();
             assertThat(told(node.readAll(start, FeedNode.EVERYTHING)))
@@ -149,9 +150,9 @@ final class ChangeFeedTest {
         try (FeedNode node = open()) {
             FeedPosition start = node.feed.now();
             node.set("{a}mine", "v");
-            node.commands().rename(new NativeText().set("{a}mine"), new NativeText().set("{a}secret"), false);
-            node.commands().rename(new NativeText().set("{a}secret"), new NativeText().set("{a}my"), false);
-            node.commands().rename(new NativeText().set("{a}my"), new NativeText().set("{a}m"), false);
+            rename(node, "{a}mine", "{a}secret");
+            rename(node, "{a}secret", "{a}my");
+            rename(node, "{a}my", "{a}m");
             node.end();
             Rights own = Rights.of(List.of(Grant.of("kv:{a}m*", List.of("read"))), "");
             assertThat(told(node.readAll(start, new ChangeFilter(Set.of(), List.of(), own))))
@@ -455,5 +456,9 @@ final class ChangeFeedTest {
                 assertThat(OperationNames.isKnown(type)).as(field.getName()).isTrue();
             }
         }
+    }
+
+    private static void rename(FeedNode node, String from, String to) {
+        node.commands().moves().execute(new KeyMoves.Order(KeyMoves.Kind.RENAME, new NativeText().set(from), new NativeText().set(to), 0, true));
     }
 }

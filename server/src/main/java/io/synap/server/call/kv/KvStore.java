@@ -1,5 +1,6 @@
 package io.synap.server.call.kv;
 
+import io.synap.server.kv.KeyMoves;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
@@ -211,13 +212,11 @@ public final class KvStore {
 
     /** Renames {@link #key} to {@link #destination}. */
     Move rename(boolean onlyIfAbsent) {
-        ensureRoomForCopy();
-        return commands.rename(key, destination, onlyIfAbsent);
+        return move(KeyMoves.Kind.RENAME, !onlyIfAbsent);
     }
 
     Move copy(boolean replace) {
-        ensureRoomForCopy();
-        return commands.copy(key, destination, replace);
+        return move(KeyMoves.Kind.COPY, replace);
     }
 
     KvCommands commands() {
@@ -283,10 +282,10 @@ public final class KvStore {
         return length[0];
     }
 
-    private void ensureRoomForCopy() {
-        int[] length = new int[1];
-        peek(entry -> length[0] = Entry.valueLength(entry));
-        ensureRoom(length[0] + destination.length() + OVERHEAD_BYTES);
+    private Move move(KeyMoves.Kind kind, boolean replaces) {
+        KeyMoves.Order order = new KeyMoves.Order(kind, key, destination, 0, replaces);
+        ensureRoom(commands.moves().logBytes(order));
+        return commands.moves().execute(order);
     }
 
     private void keepOld(long entry) {

@@ -1,0 +1,289 @@
+package io.synap.server.kv;
+
+import io.synap.engine.collection.Items;
+import io.synap.engine.kv.Entry;
+import io.synap.engine.stream.Room;
+import io.synap.engine.stream.RoomCopies;
+import io.synap.protocol.Slots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.CollectionWriter;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.OperationWriter;
+import io.synap.protocol.operation.ValueType;
+import io.synap.server.kv.KvCommands.Move;
+import io.synap.server.node.Access;
+import io.synap.server.node.OperationBatch;
+import io.synap.server.node.RoomKeys;
+import io.synap.server.notify.KeyEvent;
+import io.synap.server.security.Permission;
+import io.synap.server.stream.StreamLimits;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Renames, copies and moves a key of any type, or a room that counts as one, as one record of the log. Confined to the thread of its
+ * access. The source is in the current database. A {@link SynapException} means that nothing was changed.
+ */
+public final class KeyMoves {
+    /** The largest collection or room that is written to the log as a whole, while both shards are locked. */
+    static final long COPIED_BYTES_MAX = 64L << 20;
+
+    private static final int OPERATIONS_BYTES = 256;
+
+    /** What happens, with the events of the source and of the target. */
+    public enum Kind {
+        RENAME(KeyEvent.RENAME_FROM, KeyEvent.RENAME_TO),
+        MOVE(KeyEvent.MOVE_FROM, KeyEvent.MOVE_TO),
+        COPY(KeyEvent.NONE, KeyEvent.COPY_TO);
+
+        private final KeyEvent from;
+        private final KeyEvent to;
+
+        Kind(KeyEvent from, KeyEvent to) {
+            this.from = from;
+            this.to = to;
+        }
+    }
+
+    /** @param database of the target */
+    public record Order(Kind kind, NativeRange source, NativeRange target, int database, boolean replaces) {
+        private boolean isInOneShard() {
+            return shardOf(source) == shardOf(target);
+        }
+    }
+
+    private final Access access;
+    private final OperationBatch batch = new OperationBatch();
+    private final OperationWriter writer = new OperationWriter();
+    private final CollectionWriter collections = new CollectionWriter();
+    private final Items items = new Items();
+
+    KeyMoves(Access access) {
+        this.access = access;
+    }
+
+    private static int shardOf(NativeRange name) {
+        return Slots.shardOf(name.address(), name.length());
+    }
+
+    /** About how much space the log needs. */
+    public long logBytes(Order order) {
+        long content = isInPlace(order, typeOf(order.source())) ? 0 : bytes(order.source(), access.database());
+        return OPERATIONS_BYTES
+                + order.source().length()
+                + order.target().length()
+                + (content > 2 * COPIED_BYTES_MAX ? 0 : content);
+    }
+
+    /** Null for a room, or if there is nothing. */
+    private @Nullable ValueType typeOf(NativeRange key) {
+        long entry = access.peekEntry(key.address(), key.length());
+        try {
+            return entry == 0 ? null : Entry.type(entry);
+        } finally {
+            access.close();
+        }
+    }
+
+    /** Whether the log need not contain the content. The type is null for a room. */
+    private boolean isInPlace(Order order, @Nullable ValueType type) {
+        return order.isInOneShard()
+                && (type == null
+                        ? order.kind() != Kind.COPY
+                        : type != ValueType.STRING && order.database() == access.database());
+    }
+
+    /** The memory that a key or room occupies; 0 if it is absent. */
+    private long bytes(NativeRange key, int database) {
+        int before = access.database();
+        access.select(database);
+        try {
+            long entry = access.peekEntry(key.address(), key.length());
+            Room room = access.rooms().find(access.openShard(), key.address(), key.length());
+            return entry != 0 ? Entry.bytes(entry) : room != null ? RoomCopies.bytes(room) : 0;
+        } finally {
+            access.close();
+            access.select(before);
+        }
+    }
+
+    /** @throws SynapException OUT_OF_MEMORY if a copy does not fit; LIMIT_REACHED if it is too large; NO_PERMISSION */
+    public Move execute(Order order) {
+        if (order.kind() == Kind.COPY) {
+            admit(order);
+        }
+        int database = access.database();
+        access.ensureServing();
+        access.begin(1L << shardOf(order.source()) | 1L << shardOf(order.target()));
+        try {
+            return executeLocked(order, database);
+        } finally {
+            access.select(database);
+            access.commit();
+            batch.clear();
+        }
+    }
+
+    private void admit(Order order) {
+        NativeRange source = order.source();
+        long copied = bytes(source, access.database());
+        long present = bytes(order.target(), order.database());
+        if (copied != 0 && (present == 0 || order.replaces())) {
+            long growth = Math.max(0, copied + order.target().length() - present);
+            if (typeOf(source) == null) {
+                access.admit(growth);
+            } else {
+                access.admitEntry(growth, source.address(), source.length());
+            }
+        }
+    }
+
+    private Move executeLocked(Order order, int database) {
+        NativeRange source = order.source();
+        NativeRange target = order.target();
+        long entry = access.findLocked(source.address(), source.length());
+        Room room = entry != 0
+                ? null
+                : access.rooms().find(access.shard(shardOf(source)), source.address(), source.length());
+        if (entry == 0 && room == null) {
+            if (order.kind() == Kind.COPY) {
+                access.missed(source.address(), source.length());
+            }
+            return Move.SOURCE_ABSENT;
+        }
+        if (order.database() == database
+                && source.length() == target.length()
+                && Memory.same(source.address(), target.address(), source.length())) {
+            return order.kind() == Kind.RENAME && order.replaces() ? Move.DONE : Move.TARGET_EXISTS;
+        }
+        access.select(order.database());
+        if (!order.replaces() && access.existsLocked(target.address(), target.length())) {
+            return Move.TARGET_EXISTS;
+        }
+        access.select(database);
+        if (room == null) {
+            addKey(order, entry);
+        } else {
+            addRoom(order, room);
+        }
+        // The operations have their databases already.
+        access.select(0);
+        access.applyLocked(batch);
+        return Move.DONE;
+    }
+
+    private void addKey(Order order, long entry) {
+        long target = order.target().address();
+        int length = order.target().length();
+        NativeRange source = order.source();
+        long deadline = Entry.deadline(entry);
+        if (Entry.isString(entry)) {
+            int valueLength = Entry.valueLength(entry);
+            int flags = deadline == 0 ? 0 : OperationFlags.HAS_DEADLINE;
+            long operation = batch.reserve(EncodedOperation.prefixLength(flags) + length + (long) valueLength);
+            long at = EncodedOperation.putPrefix(operation, OperationType.SET, flags, length, valueLength, deadline, 0);
+            Memory.copy(target, at, length);
+            Entry.copyValue(entry, 0, valueLength, at + length);
+            describe(order.database(), order.kind().to);
+        } else if (isInPlace(order, Entry.type(entry))) {
+            addToTarget(
+                    order,
+                    collections.copy(Entry.type(entry), target, length, source.address(), source.length()),
+                    true);
+        } else {
+            ensureSmall(Entry.bytes(entry));
+            try (Items all = items.open(access.shard(shardOf(source)), entry, access.now())) {
+                for (long piece; (piece = all.nextPiece(collections, target, length, deadline)) != 0; ) {
+                    addToTarget(order, piece, batch.count() == 0);
+                }
+            }
+        }
+        addRemoval(order, OperationType.DELETE);
+    }
+
+    private void addRoom(Order order, Room room) {
+        NativeRange target = order.target();
+        Bytes name = Bytes.of(target);
+        boolean isInPlace = isInPlace(order, null);
+        ensureAllowed(order, room);
+        if (!isInPlace) {
+            ensureSmall(RoomCopies.bytes(room));
+        }
+        Room replaced = access.shard(shardOf(target))
+                .streams()
+                .tables()
+                .of(order.database())
+                .find(name);
+        if (replaced != null && !replaced.isExpired(access.now()) && !order.replaces()) {
+            throw new SynapException(ErrorCode.ROOM_EXISTS);
+        }
+        batch.add(writer.begin(OperationType.DELETE, name).end());
+        describe(order.database(), KeyEvent.NONE);
+        if (isInPlace) {
+            addToTarget(
+                    order,
+                    writer.begin(OperationType.ROOM_MOVE, name)
+                            .putByte(room.database())
+                            .putBytes(Bytes.of(room.name()))
+                            .end(),
+                    true);
+        } else {
+            RoomCopies.write(room, name, writer, part -> addToTarget(order, part, batch.count() == 1));
+        }
+        addRemoval(order, isInPlace ? OperationType.ROOM_LEFT : OperationType.ROOM_DELETE);
+        if (replaced != null) {
+            access.ensureUnitRoom();
+            access.rooms().remove(List.of(replaced), OperationType.ROOM_DELETE, KeyEvent.NONE);
+        }
+    }
+
+    private void ensureAllowed(Order order, Room room) {
+        RoomKeys rooms = access.rooms();
+        rooms.require(Permission.READ, room.database(), room.name());
+        rooms.require(Permission.CONFIGURE, order.database(), order.target().toArray());
+        rooms.require(Permission.WRITE, order.database(), order.target().toArray());
+        StreamLimits.checkName(order.target().length());
+        if (order.kind() != Kind.COPY) {
+            rooms.require(Permission.CONFIGURE, room.database(), room.name());
+            if (room.database() == 0
+                    && !rooms.exclusiveGroups(Set.of(Bytes.of(room.name()))).isEmpty()) {
+                throw new SynapException(
+                        ErrorCode.INVALID_ARGUMENT, "exclusive groups read this room; delete them first");
+            }
+        }
+    }
+
+    private static void ensureSmall(long bytes) {
+        if (bytes > COPIED_BYTES_MAX) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "the value has more than " + (COPIED_BYTES_MAX >> 20)
+                            + " MiB; it can only be renamed to a name with the same hash tag");
+        }
+    }
+
+    private void addToTarget(Order order, long operation, boolean isFirst) {
+        batch.add(operation);
+        describe(order.database(), isFirst ? order.kind().to : KeyEvent.NONE);
+    }
+
+    private void addRemoval(Order order, byte type) {
+        if (order.kind() != Kind.COPY) {
+            batch.add(type, 0, order.source().address(), order.source().length(), 0, 0, 0, 0);
+            describe(access.database(), order.kind().from);
+        }
+    }
+
+    /** Completes the operation that was added last. */
+    private void describe(int database, KeyEvent event) {
+        EncodedOperation.setDatabase(batch.operation(batch.count() - 1), database);
+        batch.event(event);
+    }
+}

@@ -1,0 +1,99 @@
+package io.synap.server.node;
+
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.engine.Engine;
+import io.synap.engine.Shard;
+import io.synap.protocol.Partitions;
+import io.synap.protocol.Slots;
+import io.synap.protocol.memory.Memory;
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.security.Rights;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** The rooms that are no keys: the audit log, the rooms of log analysis, and partitions of topics. All are in database 0. Thread-safe. */
+public final class ServerRooms {
+    private static final byte[] LOGS = ProjectRooms.PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] AUDIT = Rights.AUDIT_PREFIX.getBytes(StandardCharsets.UTF_8);
+
+    private final Engine engine;
+    private volatile byte[] reserved = new byte[0];
+
+    ServerRooms(Engine engine) {
+        this.engine = engine;
+        markCandidates();
+    }
+
+    /** Lets only the server write to a room. There is one such room. */
+    void reserve(byte[] name) {
+        reserved = name.clone();
+        markCandidates();
+    }
+
+    /** The shards keep a list of the names that can be such rooms, so that counting keys does not visit all rooms. */
+    private void markCandidates() {
+        for (int index = 0; index < Slots.SHARDS; index++) {
+            Shard shard = engine.shard(index);
+            shard.lock();
+            try {
+                shard.streams().tables().mark(name -> isByName(name) || Partitions.partitionOfRoom(name) >= 0);
+            } finally {
+                shard.unlock();
+            }
+        }
+    }
+
+    boolean isReserved(long name, int length) {
+        return Memory.same(name, length, reserved);
+    }
+
+    boolean isReserved(byte[] name) {
+        return Arrays.equals(name, reserved);
+    }
+
+    /** Whether a room with this name in this database belongs to the server. */
+    public boolean contain(int database, byte[] name) {
+        return database == 0 && (isByName(name) || isPartition(name));
+    }
+
+    private boolean isByName(byte[] name) {
+        return (name.length > 0 && isReserved(name)) || startsWith(name, LOGS) || startsWith(name, AUDIT);
+    }
+
+    private static boolean startsWith(byte[] name, byte[] prefix) {
+        return name.length >= prefix.length && Arrays.equals(name, 0, prefix.length, prefix, 0, prefix.length);
+    }
+
+    private boolean isPartition(byte[] name) {
+        int partition = Partitions.partitionOfRoom(name);
+        if (partition < 0) {
+            return false;
+        }
+        byte[] topic = Partitions.topicOfRoom(name);
+        return partition < engine.shard(Slots.shardOf(topic)).topics().partitionCount(Bytes.of(topic));
+    }
+
+    /** The names of those in a shard. */
+    List<Bytes> in(Shard shard) {
+        List<Bytes> names = new ArrayList<>();
+        for (Bytes name : shard.streams().tables().of(0).marked()) {
+            if (contain(0, name.toArray())) {
+                names.add(name);
+            }
+        }
+        return names;
+    }
+
+    /** The number of rooms in a database that are keys. It takes no lock. */
+    public long otherCount(int database) {
+        long count = 0;
+        for (int index = 0; index < Slots.SHARDS; index++) {
+            Shard shard = engine.shard(index);
+            count += shard.streams().tables().of(database).count()
+                    - (database == 0 ? in(shard).size() : 0);
+        }
+        return Math.max(0, count);
+    }
+}

@@ -1,0 +1,150 @@
+package io.synap.server.node;
+
+import io.synap.engine.Shard;
+import io.synap.engine.stream.Room;
+import io.synap.protocol.Slots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.OperationWriter;
+import io.synap.server.notify.KeyEvent;
+import io.synap.server.security.Domain;
+import io.synap.server.security.Permission;
+import io.synap.server.security.Rights;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Counts, empties and exchanges databases with their keys and rooms, for a client of the Redis protocol. Confined to the thread of its access. */
+public final class WholeDatabases {
+    /** The usual size of the operation that removes a room, with a long name. */
+    private static final int ROOM_BYTES = 128;
+
+    private final Node node;
+    private final Access access;
+    private final OperationWriter writer = new OperationWriter();
+
+    public WholeDatabases(Node node, Access access) {
+        this.node = node;
+        this.access = access;
+    }
+
+    /** The number of keys in the current database, with the rooms that are keys for the client. */
+    public long size(Rights rights) {
+        long size = access.keyCount();
+        if (rights.allowAllRooms(Permission.READ)) {
+            return size + node.serverRooms().otherCount(access.database());
+        }
+        for (int index = 0; index < Slots.SHARDS && rights.allowAny(Domain.STREAM, Permission.READ); index++) {
+            try {
+                size += keyRooms(access.openAt(index), access.database()).size();
+            } finally {
+                access.close();
+            }
+        }
+        return size;
+    }
+
+    private List<Room> keyRooms(Shard shard, int database) {
+        List<Room> rooms = new ArrayList<>();
+        for (Room room : shard.streams().tables().of(database).all()) {
+            if (access.rooms().isKey(room)) {
+                rooms.add(room);
+            }
+        }
+        return rooms;
+    }
+
+    /** The approximate size of {@link #flush} in the log. */
+    public long logBytes() {
+        long rooms = Slots.SHARDS;
+        for (int index = 0; index < Slots.SHARDS; index++) {
+            rooms += node.shard(index).streams().roomCount();
+        }
+        return rooms * ROOM_BYTES;
+    }
+
+    /** Removes the keys of a range of databases, and the rooms that the client may remove, as one record. */
+    public void flush(int first, int last) {
+        access.ensureServing();
+        long shards = access.lockServed();
+        try {
+            List<Room> rooms = new ArrayList<>();
+            for (int database = first; database <= last; database++) {
+                for (Shard shard : each(shards)) {
+                    rooms.addAll(keyRooms(shard, database));
+                }
+            }
+            rooms.removeIf(room -> !access.rooms().may(Permission.CONFIGURE, room));
+            access.rooms().remove(rooms, OperationType.ROOM_DELETE, KeyEvent.NONE);
+            for (int database = last; database >= first; database--) {
+                if (node.engine().keyCount(database) > 0) {
+                    long operation =
+                            writer.begin(OperationType.FLUSH, Bytes.EMPTY).end();
+                    EncodedOperation.setDatabase(operation, database);
+                    var _ = access.applyToAll(operation, shards);
+                }
+            }
+        } finally {
+            access.unlock(shards);
+        }
+    }
+
+    /**
+     * Exchanges two databases. The server's rooms, and those that exclusive groups read, stay where they are.
+     *
+     * @throws SynapException NO_PERMISSION if a room would move, and the client may not read and configure all rooms
+     */
+    public void swap(int one, int other, Rights rights) {
+        access.ensureServing();
+        if (!node.groups().servesAll()) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "SWAPDB is not allowed in cluster mode");
+        }
+        long shards = access.lockServed();
+        try {
+            boolean hasRooms =
+                    node.serverRooms().otherCount(one) + node.serverRooms().otherCount(other) > 0;
+            for (Permission needed : List.of(Permission.READ, Permission.CONFIGURE)) {
+                if (hasRooms && !rights.allowAllRooms(needed)) {
+                    throw Rights.missing(Domain.STREAM, needed, "");
+                }
+            }
+            if (one != other) {
+                swap(one, other, each(shards));
+            }
+        } finally {
+            access.unlock(shards);
+        }
+    }
+
+    private void swap(int one, int other, List<Shard> shards) {
+        Set<Bytes> staying = new HashSet<>();
+        for (Shard shard : one == 0 || other == 0 ? shards : List.<Shard>of()) {
+            staying.addAll(node.serverRooms().in(shard));
+            staying.addAll(shard.topics().roomsOfGroups());
+        }
+        Map<Integer, List<Bytes>> byShard =
+                staying.stream().collect(Collectors.groupingBy(name -> Slots.shardOf(name.toArray())));
+        for (Shard shard : shards) {
+            writer.begin(OperationType.SWAP_DATABASES, OperationFlags.HAS_ARGUMENT, 0, 0, 0, other);
+            byShard.getOrDefault(shard.index(), List.of()).forEach(writer::putShortBytes);
+            long operation = writer.end();
+            EncodedOperation.setDatabase(operation, one);
+            var _ = access.applyToAll(operation, 1L << shard.index());
+        }
+    }
+
+    private List<Shard> each(long shards) {
+        return IntStream.range(0, Slots.SHARDS)
+                .filter(index -> (shards >>> index & 1) != 0)
+                .mapToObj(node::shard)
+                .toList();
+    }
+}
