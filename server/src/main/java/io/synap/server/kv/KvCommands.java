@@ -2,6 +2,7 @@ package io.synap.server.kv;
 
 import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
+import io.synap.engine.kv.Entry;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;

@@ -92,7 +92,9 @@ public final class Expiry implements AutoCloseable {
             if (!access.hasLogSpace(ExpiredKeys.OPERATION_BYTES_MAX) || !node.takesRemovals()) {
                 return false;
             }
-            long done = isRoomDue ? removeRoom(access, index) : access.advance(index, batch).number();
+            long done = isRoomDue
+                    ? removeRoom(access, index)
+                    : access.advance(index, batch).number();
             if (done == 0) {
                 return false;
             }

@@ -94,7 +94,7 @@ public final class KeyChanges {
     private void tell(int shard, long operation) {
         byte type = EncodedOperation.type(operation);
         int database = EncodedOperation.database(operation);
-        if (type == OperationType.FLUSH || type == OperationType.MOVE_PLACE) {
+        if (type == OperationType.FLUSH || type == OperationType.SWAP_DATABASES || type == OperationType.MOVE_PLACE) {
             // A watch finds these changes by itself, see KeyWatch.
             tracked.clear(shard);
             allChanged();

@@ -73,7 +73,7 @@ public final class KeyWatch implements KeyChanges.Observer, AutoCloseable {
 
     private static State state(Shard shard, long key, int length, long now) {
         long entry = shard.peek(key, length, now);
-        Room room = shard.streams().find(key, length);
+        Room room = shard.streams().find(key, length, now);
         return new State(
                 shard.index(),
                 entry == 0 ? 0 : Entry.version(entry),

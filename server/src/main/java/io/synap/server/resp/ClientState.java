@@ -1,8 +1,8 @@
 package io.synap.server.resp;
 
 import io.synap.server.command.AccessControl;
-import io.synap.server.node.KeyWatch;
 import io.synap.server.node.Access;
+import io.synap.server.node.KeyWatch;
 import io.synap.server.security.ConnectedClient;
 import io.synap.server.security.Identity;
 import java.util.List;

@@ -47,7 +47,7 @@ final class KeysCommand {
         }
         try {
             do {
-                keys.cursor = call.access().scan(keys.cursor, STEP_KEYS, keys.collector);
+                keys.cursor = call.access().scan(keys.cursor, STEP_KEYS, keys.collector, keys.collector::room);
             } while (keys.cursor != 0);
             keys.write(call.reply());
         } finally {

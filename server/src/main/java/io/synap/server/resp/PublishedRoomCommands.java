@@ -1,6 +1,5 @@
 package io.synap.server.resp;
 
-import io.synap.protocol.memory.NativeRange;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.stream.FieldCursor;
@@ -8,6 +7,7 @@ import io.synap.engine.stream.Room;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.EventFields;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Settings;

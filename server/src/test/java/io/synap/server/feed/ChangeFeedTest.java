@@ -1,6 +1,5 @@
 package io.synap.server.feed;
 
-import io.synap.server.kv.KeyMoves;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,6 +14,7 @@ import io.synap.replication.files.DiskFiles;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.server.Eventually;
+import io.synap.server.kv.KeyMoves;
 import io.synap.server.node.Expiry;
 import io.synap.server.security.Grant;
 import io.synap.server.security.Rights;
@@ -459,6 +459,9 @@ final class ChangeFeedTest {
     }
 
     private static void rename(FeedNode node, String from, String to) {
-        node.commands().moves().execute(new KeyMoves.Order(KeyMoves.Kind.RENAME, new NativeText().set(from), new NativeText().set(to), 0, true));
+        node.commands()
+                .moves()
+                .execute(new KeyMoves.Order(
+                        KeyMoves.Kind.RENAME, new NativeText().set(from), new NativeText().set(to), 0, true));
     }
 }

@@ -333,4 +333,24 @@ class RedisPermissionTest {
             assertThat(client.call("KEYS", "*")).asString().doesNotContain("mine", "batch");
         }
     }
+
+    @Test
+    void rightsOnKeysDoNotReachRooms() throws IOException {
+        try (RespClient admin = client("admin");
+                RespClient keys = client("keys")) {
+            admin.call("SELECT", "8");
+            keys.call("SELECT", "8");
+            admin.call("XADD", "room", "1-1", "f", "v");
+            List<String> replies = new ArrayList<>();
+            for (String command : List.of("KEYS *", "DBSIZE", "RANDOMKEY", "TYPE room", "OBJECT ENCODING room", "COPY room copy",
+                    "MOVE room 9", "EXPIRE room 0", "SET room v", "FLUSHDB")) {
+                replies.add(String.valueOf(keys.call(command.split(" "))));
+            }
+            assertThat(replies).containsExactly("[]", "0", "null", "none", "null", "0", "0", "0", "OK", "OK");
+            assertThat(String.valueOf(keys.call("DEL", "room"))).contains("NOPERM");
+            assertThat(String.valueOf(keys.call("SWAPDB", "8", "9"))).contains("NOPERM");
+            assertThat(String.valueOf(admin.call("KEYS", "*"))).isEqualTo("[room]");
+            assertThat(String.valueOf(admin.call("DEL", "room"))).isEqualTo("1");
+        }
+    }
 }

@@ -1,6 +1,5 @@
 package io.synap.server.call.kv;
 
-import io.synap.server.kv.KeyMoves;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
@@ -13,6 +12,7 @@ import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.call.CommandCall;
 import io.synap.server.call.LogFull;
 import io.synap.server.command.AllowedNames;
+import io.synap.server.kv.KeyMoves;
 import io.synap.server.kv.KvCommands;
 import io.synap.server.kv.KvCommands.Move;
 import io.synap.server.kv.RateLimit;

@@ -1,0 +1,110 @@
+package io.synap.server.resp;
+
+import static org.awaitility.Awaitility.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.time.Duration;
+import java.util.function.UnaryOperator;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.List;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+/** Databases, and streams as keys, beside Redis. */
+class KeySpaceTest {
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void everyScriptedReplyIsTheSame(int version) throws IOException {
+        try (Peers peers = Peers.redis(version)) {
+            peers.play("/resp/keyspace.txt");
+        }
+    }
+
+    @Test
+    void everyReplyOfARandomSessionIsTheSame() throws IOException {
+        try (Peers peers = Peers.redis(2)) {
+            RandomKeys commands = new RandomKeys(peers.random());
+            for (int i = 0; i < 3000; i++) {
+                String[] command = commands.next();
+                peers.same(command[0].equals("KEYS") ? Peers.unordered(1) : UnaryOperator.identity(), command);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            XREADGROUP GROUP g c BLOCK 0 STREAMS s > | FLUSHALL
+            XREADGROUP GROUP g c BLOCK 0 STREAMS s > | DEL s
+            XREADGROUP GROUP g c BLOCK 0 STREAMS s > | SET s v
+            XREADGROUP GROUP g c BLOCK 0 STREAMS s > | SWAPDB 1 2
+            XREADGROUP GROUP g c BLOCK 0 STREAMS s > | RENAME s {s}near
+            XREADGROUP GROUP g c BLOCK 0 STREAMS s > | PEXPIRE s 1
+            XREAD BLOCK 0 STREAMS s 0                | FLUSHDB; SET s v; DEL s; XADD s 1-1 f v
+            XREAD BLOCK 0 STREAMS s 0                | XADD far 1-1 f v; RENAME far s
+            XREAD BLOCK 0 STREAMS s 0                | SELECT 2; XADD s 1-1 f v; SWAPDB 1 2
+            BLPOP list 0                             | SELECT 2; RPUSH list other; SELECT 1; RPUSH list own
+            BLPOP list 0                             | SELECT 2; RPUSH list v; SWAPDB 2 1
+            BLPOP list 0                             | SELECT 2; RPUSH list v; MOVE list 1
+            BLPOP list 0                             | RPUSH {list}near v; RENAME {list}near list
+            """)
+    void aBlockedClientGetsTheSameReply(String blocking, String others) throws IOException {
+        try (Peers peers = Peers.redis(2);
+                Peers blocked = Peers.redis(2)) {
+            blocked.same("SELECT", "1");
+            peers.same("SELECT", "1");
+            peers.same("XGROUP", "CREATE", "s", "g", "$", "MKSTREAM");
+            for (RawConnection each : List.of(blocked.ours(), blocked.theirs())) {
+                each.send(RawConnection.encode(List.of(blocking.split(" "))));
+            }
+            for (RawConnection each : List.of(peers.ours(), peers.theirs())) {
+                await().pollInterval(Duration.ofMillis(1)).until(() -> each.call("CLIENT", "LIST").contains("flags=b db=1"));
+            }
+            for (String command : others.split("; ", -1)) {
+                peers.same(command.split(" "));
+            }
+            assertThat(blocked.ours().reply()).isEqualTo(blocked.theirs().reply());
+        }
+    }
+
+    @Test
+    void aScanFindsEveryStreamThatStaysWhileOthersComeAndGo() throws IOException {
+        try (Peers peers = Peers.redis(2)) {
+            RawConnection ours = peers.ours();
+            Set<String> missing = new HashSet<>();
+            for (int i = 0; i < 200; i++) {
+                ours.call("XADD", "{s}goes" + i, "*", "f", "v");
+                ours.call("XADD", "{s}stays" + i, "*", "f", "v");
+                missing.add("{s}stays" + i);
+            }
+            String cursor = "0";
+            int step = 0;
+            do {
+                List<String> lines = ours.call("SCAN", cursor, "COUNT", "3", "TYPE", "stream").lines().toList();
+                cursor = lines.get(2);
+                lines.forEach(missing::remove);
+                ours.call("DEL", "{s}goes" + step);
+                ours.call(step++ % 2 == 0 ? new String[] {"SET", "{s}" + step, "v"} : new String[] {"XADD", "{s}" + step, "*", "f", "v"});
+            } while (!cursor.equals("0"));
+            assertThat(missing).isEmpty();
+            assertThat(step).isGreaterThan(50);
+        }
+    }
+
+    @Test
+    void longRepliesContinueInTheDatabaseOfTheirClient() throws IOException {
+        try (Peers peers = Peers.redis(2)) {
+            peers.same("SELECT", "7");
+            for (int i = 1; i <= 300; i++) {
+                peers.same("XADD", "s", i + "-1", "f", "v");
+            }
+            peers.same("XRANGE", "s", "-", "+");
+            peers.same("KEYS", "*");
+            peers.same("EXPIRE", "s", "1000");
+            assertThat(peers.ours().call("INFO", "keyspace")).contains("db7:keys=1,expires=1").doesNotContain("db0");
+            peers.same("RESET");
+            peers.same("XLEN", "s");
+        }
+    }
+}
