@@ -1,23 +1,25 @@
 package io.synap.engine;
 
-import io.synap.engine.family.ValueSink;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.synap.engine.family.Outcome;
-import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.StreamOperation.EventId;
-import io.synap.protocol.operation.StreamOperation.Trim;
-import java.lang.foreign.Arena;
-import io.synap.protocol.state.ShardImage;
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.kv.AccessTracking;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
-import io.synap.engine.kv.AccessTracking;
-import static org.assertj.core.api.Assertions.assertThat;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.List;
+import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.protocol.state.ShardImage;
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+
 /** Images while keys and rooms change their names and databases. */
 final class DatabaseImageTest {
     private static final EngineOptions OPTIONS = new EngineOptions(3, AccessTracking.NONE, 1 << 20);
@@ -29,7 +31,10 @@ final class DatabaseImageTest {
         try (TestStore store = new TestStore(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
             for (int database = 0; database < 3; database++) {
-                apply(shard, database, writer.begin(OperationType.SET, Bytes.utf8("{k}key")).putInt(database));
+                apply(
+                        shard,
+                        database,
+                        writer.begin(OperationType.SET, Bytes.utf8("{k}key")).putInt(database));
                 createRoom(shard, database, "{k}room", database + 1);
                 createRoom(shard, database, "{k}stays", database + 4);
             }
@@ -37,7 +42,16 @@ final class DatabaseImageTest {
                     () -> apply(shard, 0, swap(1).putShortBytes(Bytes.utf8("{k}stays"))),
                     () -> apply(shard, 5, move("{k}a longer name").putByte(1).putBytes(Bytes.utf8("{k}room"))),
                     () -> apply(shard, 5, swap(2)),
-                    () -> apply(shard, 2, writer.begin(OperationType.ROOM_EXPIRE, OperationFlags.HAS_DEADLINE, name("{k}a longer name"), 16, 77, 0)),
+                    () -> apply(
+                            shard,
+                            2,
+                            writer.begin(
+                                    OperationType.ROOM_EXPIRE,
+                                    OperationFlags.HAS_DEADLINE,
+                                    name("{k}a longer name"),
+                                    16,
+                                    77,
+                                    0)),
                     () -> apply(shard, 0, writer.begin(OperationType.FLUSH, Bytes.EMPTY)));
             // A shard has at most four images at a time.
             verify(store, shard, changes.subList(0, 3));
@@ -79,7 +93,10 @@ final class DatabaseImageTest {
 
     /** With events that have no fields. */
     private void createRoom(Shard shard, int database, String room, int events) {
-        writer.begin(OperationType.ROOM_APPEND, Bytes.utf8(room)).putByte(1).putByte(Trim.By.NOTHING.code()).putInt(events);
+        writer.begin(OperationType.ROOM_APPEND, Bytes.utf8(room))
+                .putByte(1)
+                .putByte(Trim.By.NOTHING.code())
+                .putInt(events);
         for (int i = 0; i < events; i++) {
             writer.putByte(EventId.Kind.AUTOMATIC.code()).putInt(0).putBytes(Bytes.EMPTY);
         }

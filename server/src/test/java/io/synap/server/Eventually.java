@@ -1,5 +1,6 @@
 package io.synap.server;
 
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -15,6 +16,17 @@ public final class Eventually {
     /** Asks again and again; fails when it does not become true for long, or the test's time is over. */
     public static void until(BooleanSupplier condition) {
         until(STEP_NANOS, condition);
+    }
+
+    /** As {@link #until}, for a question that can fail. */
+    public static void holds(Callable<Boolean> condition) {
+        until(() -> {
+            try {
+                return condition.call();
+            } catch (Exception failed) {
+                throw new AssertionError(failed);
+            }
+        });
     }
 
     /** As {@link #until}, for a question that would take the CPU from those who are waited for, such as a new connection. */

@@ -1,24 +1,26 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.resp.RandomKeys;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.Shard;
 import io.synap.protocol.Slots;
-import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.io.TempDir;
-import java.util.SplittableRandom;
-import java.time.Duration;
-import static org.awaitility.Awaitility.await;
-import static org.assertj.core.api.Assertions.assertThat;
+import io.synap.server.process.RespClient;
+import io.synap.server.resp.RandomKeys;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Map;
 import java.util.List;
-import java.io.IOException;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 /** Rooms as keys in a whole server: beside named commands, with rights, and after a restart. */
 class OneKeySpaceTest {
     @TempDir
@@ -30,7 +32,9 @@ class OneKeySpaceTest {
 
     @BeforeAll
     static void start() throws IOException {
-        server = TestServer.start(SynapConfig.load(null, Map.of(),
+        server = TestServer.start(SynapConfig.load(
+                null,
+                Map.of(),
                 List.of("persistence.dir=" + folder, "persistence.segment_bytes=4mb", "http.port=0", "resp.port=0")));
         redis = new RespClient(server.respPort());
     }
@@ -91,11 +95,17 @@ class OneKeySpaceTest {
     @Test
     void aKeyAndARoomWithOneNameAreBothReachable() throws Exception {
         call("XADD both 1-1 f v");
-        http("PUT /kv/both {\"value\":\"text\"}");
-        assertThat(List.of(call("TYPE both"), call("GET both"), call("XADD both 2-1 f v"), call("SET both other"), call("XLEN both")))
+        http("PUT /kv/both text");
+        assertThat(List.of(
+                        call("TYPE both"),
+                        call("GET both"),
+                        call("XADD both 2-1 f v"),
+                        call("SET both other"),
+                        call("XLEN both")))
                 .containsExactly("string", "text", "2-1", "OK", "2");
         assertThat(call("SCAN 0 COUNT 100 TYPE stream")).contains("both");
-        assertThat(List.of(call("RENAME both key"), call("TYPE both"), call("GET key"))).containsExactly("OK", "stream", "other");
+        assertThat(List.of(call("RENAME both key"), call("TYPE both"), call("GET key")))
+                .containsExactly("OK", "stream", "other");
         assertThat(http("GET /kv").findValuesAsText("key")).containsExactly("key");
         http("DELETE /kv?confirm=all");
         assertThat(call("KEYS *")).isEqualTo("[both]");
@@ -107,16 +117,20 @@ class OneKeySpaceTest {
         call("XADD trades/1 1-1 f v");
         call("XADD {logs}:other 1-1 f v");
         call("XADD trades/2 1-1 f v");
-        assertThat(List.of(call("KEYS *"), call("DBSIZE"), call("RANDOMKEY"))).containsExactly("[trades/2]", "1", "trades/2");
+        assertThat(List.of(call("KEYS *"), call("DBSIZE"), call("RANDOMKEY")))
+                .containsExactly("[trades/2]", "1", "trades/2");
         for (String room : List.of("trades/1", "{logs}:other")) {
-            assertThat(List.of(call("DEL " + room), call("DEL trades/2 " + room), call("RENAME trades/2 " + room))).allMatch(reply -> reply.contains("NOPERM"));
-            for (String command : List.of("EXPIRE @ 0", "RENAME @ x", "MOVE @ 1", "SET @ v", "SWAPDB 0 1", "XLEN @", "SWAPDB 1 0", "DEL @")) {
+            assertThat(List.of(call("DEL " + room), call("DEL trades/2 " + room), call("RENAME trades/2 " + room)))
+                    .allMatch(reply -> reply.contains("NOPERM"));
+            for (String command : List.of(
+                    "EXPIRE @ 0", "RENAME @ x", "MOVE @ 1", "SET @ v", "SWAPDB 0 1", "XLEN @", "SWAPDB 1 0", "DEL @")) {
                 String reply = call(command.replace("@", room));
                 assertThat(!command.startsWith("XLEN") || reply.equals("1")).isTrue();
             }
         }
         call("FLUSHALL");
-        assertThat(List.of(call("XLEN trades/1"), call("XLEN {logs}:other"), call("XLEN trades/2"))).containsExactly("1", "1", "0");
+        assertThat(List.of(call("XLEN trades/1"), call("XLEN {logs}:other"), call("XLEN trades/2")))
+                .containsExactly("1", "1", "0");
     }
 
     @Test
@@ -124,11 +138,11 @@ class OneKeySpaceTest {
         for (String removal : List.of("DEL read", "SET read v", "FLUSHDB", "PEXPIRE read 1")) {
             call("DEL read");
             call("XADD read 1-1 f v");
-            http("PUT /streams/read/groups/only {\"mode\":\"exclusive\"}");
+            http("PUT /streams/read/groups/only {\"type\":\"exclusive\"}");
             assertThat(http("GET /consumer-groups/only").has("http_status")).isFalse();
             assertThat(call("RENAME read other")).contains("exclusive groups read this room");
             call(removal);
-            await().pollInterval(Duration.ofMillis(2)).until(() -> http("GET /consumer-groups/only").has("http_status"));
+            Eventually.holds(() -> http("GET /consumer-groups/only").has("http_status"));
         }
     }
 
@@ -140,7 +154,10 @@ class OneKeySpaceTest {
             call("XADD room 5-1 f v");
             call("PEXPIRE room 1");
         }
-        await().pollInterval(Duration.ofMillis(2)).until(() -> !call("INFO keyspace").contains("db"));
+        call("XGROUP CREATE read g 0 MKSTREAM");
+        call("PEXPIRE read 30");
+        assertThat(call("XREADGROUP GROUP g c BLOCK 0 STREAMS read >")).containsAnyOf("UNBLOCKED", "NOGROUP");
+        Eventually.holds(() -> !call("INFO keyspace").contains("db"));
     }
 
     @Test
@@ -148,14 +165,22 @@ class OneKeySpaceTest {
         for (int i = 1; i <= 600; i++) {
             call("XADD source " + i + "-1 correlation_id c data " + "x".repeat(i == 7 ? 100_000 : 1));
         }
-        http("PUT /streams/source/groups/g {\"from\":\"earliest\",\"max_deliveries\":1,\"lease_ms\":1}");
+        http("PUT /streams/source/groups/g {\"from\":\"first\",\"max_deliveries\":1,\"lease_ms\":1}");
         call("XREADGROUP GROUP g c COUNT 3 STREAMS source >");
-        await().pollInterval(Duration.ofMillis(2)).until(() -> http("GET /streams/source/groups/g/dead-letters").findValues("offset").size() == 3);
+        Eventually.holds(() -> http("GET /streams/source/groups/g/dead-letters")
+                        .findValues("offset")
+                        .size()
+                == 3);
         String events = call("XRANGE source - +");
-        assertThat(List.of(call("COPY source {source}near"), call("RENAME source far"))).containsExactly("1", "OK");
-        assertThat(List.of(call("XRANGE far - +"), call("XRANGE {source}near - +"))).containsOnly(events);
-        assertThat(http("GET /streams/far/groups/g/dead-letters").findValues("offset")).hasSize(3);
-        assertThat(http("GET /events?correlation_id=c&limit=1000").findValuesAsText("room")).contains("far", "{source}near").doesNotContain("source");
+        assertThat(List.of(call("COPY source {source}near"), call("RENAME source far")))
+                .containsExactly("1", "OK");
+        assertThat(List.of(call("XRANGE far - +"), call("XRANGE {source}near - +")))
+                .containsOnly(events);
+        assertThat(http("GET /streams/far/groups/g/dead-letters").findValues("offset"))
+                .hasSize(3);
+        assertThat(http("GET /events?correlation_id=c&limit=1000").findValuesAsText("room"))
+                .contains("far", "{source}near")
+                .doesNotContain("source");
     }
 
     @Test
@@ -166,6 +191,7 @@ class OneKeySpaceTest {
         http("POST /command {\"command\":\"key.copy\",\"payload\":{\"source\":\"large\",\"destination\":\"copy\"}}");
         http("POST /kv/large/rename {\"destination\":\"{large}near\"}");
         assertThat(http("GET /kv/copy/type").get("type").asText()).isEqualTo("hash");
-        assertThat(List.of(call("HLEN copy"), call("HLEN {large}near"), call("EXISTS large"))).containsExactly("700", "700", "0");
+        assertThat(List.of(call("HLEN copy"), call("HLEN {large}near"), call("EXISTS large")))
+                .containsExactly("700", "700", "0");
     }
 }

@@ -342,8 +342,17 @@ class RedisPermissionTest {
             keys.call("SELECT", "8");
             admin.call("XADD", "room", "1-1", "f", "v");
             List<String> replies = new ArrayList<>();
-            for (String command : List.of("KEYS *", "DBSIZE", "RANDOMKEY", "TYPE room", "OBJECT ENCODING room", "COPY room copy",
-                    "MOVE room 9", "EXPIRE room 0", "SET room v", "FLUSHDB")) {
+            for (String command : List.of(
+                    "KEYS *",
+                    "DBSIZE",
+                    "RANDOMKEY",
+                    "TYPE room",
+                    "OBJECT ENCODING room",
+                    "COPY room copy",
+                    "MOVE room 9",
+                    "EXPIRE room 0",
+                    "SET room v",
+                    "FLUSHDB")) {
                 replies.add(String.valueOf(keys.call(command.split(" "))));
             }
             assertThat(replies).containsExactly("[]", "0", "null", "none", "null", "0", "0", "0", "OK", "OK");

@@ -1,17 +1,18 @@
 package io.synap.server.resp;
 
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.Eventually;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.time.Duration;
-import java.util.function.UnaryOperator;
-import java.util.HashSet;
-import java.util.Set;
-import java.util.List;
-import java.io.IOException;
-import org.junit.jupiter.api.Test;
+
 /** Databases, and streams as keys, beside Redis. */
 class KeySpaceTest {
     @ParameterizedTest
@@ -35,20 +36,20 @@ class KeySpaceTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            XREADGROUP GROUP g c BLOCK 0 STREAMS s > | FLUSHALL
-            XREADGROUP GROUP g c BLOCK 0 STREAMS s > | DEL s
-            XREADGROUP GROUP g c BLOCK 0 STREAMS s > | SET s v
-            XREADGROUP GROUP g c BLOCK 0 STREAMS s > | SWAPDB 1 2
-            XREADGROUP GROUP g c BLOCK 0 STREAMS s > | RENAME s {s}near
-            XREADGROUP GROUP g c BLOCK 0 STREAMS s > | PEXPIRE s 1
-            XREAD BLOCK 0 STREAMS s 0                | FLUSHDB; SET s v; DEL s; XADD s 1-1 f v
-            XREAD BLOCK 0 STREAMS s 0                | XADD far 1-1 f v; RENAME far s
-            XREAD BLOCK 0 STREAMS s 0                | SELECT 2; XADD s 1-1 f v; SWAPDB 1 2
-            BLPOP list 0                             | SELECT 2; RPUSH list other; SELECT 1; RPUSH list own
-            BLPOP list 0                             | SELECT 2; RPUSH list v; SWAPDB 2 1
-            BLPOP list 0                             | SELECT 2; RPUSH list v; MOVE list 1
-            BLPOP list 0                             | RPUSH {list}near v; RENAME {list}near list
-            """)
+        XREADGROUP GROUP g c BLOCK 0 STREAMS s > | FLUSHALL
+        XREADGROUP GROUP g c BLOCK 0 STREAMS s > | DEL s
+        XREADGROUP GROUP g c BLOCK 0 STREAMS s > | SET s v
+        XREADGROUP GROUP g c BLOCK 0 STREAMS s > | SWAPDB 1 2
+        XREADGROUP GROUP g c BLOCK 0 STREAMS s > | RENAME s {s}near
+        XREADGROUP GROUP g c BLOCK 0 STREAMS s > | PEXPIRE s 1
+        XREAD BLOCK 0 STREAMS s 0                | FLUSHDB; SET s v; DEL s; XADD s 1-1 f v
+        XREAD BLOCK 0 STREAMS s 0                | XADD far 1-1 f v; RENAME far s
+        XREAD BLOCK 0 STREAMS s 0                | SELECT 2; XADD s 1-1 f v; SWAPDB 1 2
+        BLPOP list 0                             | SELECT 2; RPUSH list other; SELECT 1; RPUSH list own
+        BLPOP list 0                             | SELECT 2; RPUSH list v; SWAPDB 2 1
+        BLPOP list 0                             | SELECT 2; RPUSH list v; MOVE list 1
+        BLPOP list 0                             | RPUSH {list}near v; RENAME {list}near list
+        """)
     void aBlockedClientGetsTheSameReply(String blocking, String others) throws IOException {
         try (Peers peers = Peers.redis(2);
                 Peers blocked = Peers.redis(2)) {
@@ -59,7 +60,7 @@ class KeySpaceTest {
                 each.send(RawConnection.encode(List.of(blocking.split(" "))));
             }
             for (RawConnection each : List.of(peers.ours(), peers.theirs())) {
-                await().pollInterval(Duration.ofMillis(1)).until(() -> each.call("CLIENT", "LIST").contains("flags=b db=1"));
+                Eventually.holds(() -> each.call("CLIENT", "LIST").contains("flags=b db=1"));
             }
             for (String command : others.split("; ", -1)) {
                 peers.same(command.split(" "));
@@ -81,11 +82,16 @@ class KeySpaceTest {
             String cursor = "0";
             int step = 0;
             do {
-                List<String> lines = ours.call("SCAN", cursor, "COUNT", "3", "TYPE", "stream").lines().toList();
+                List<String> lines = ours.call("SCAN", cursor, "COUNT", "3", "TYPE", "stream")
+                        .lines()
+                        .toList();
                 cursor = lines.get(2);
                 lines.forEach(missing::remove);
                 ours.call("DEL", "{s}goes" + step);
-                ours.call(step++ % 2 == 0 ? new String[] {"SET", "{s}" + step, "v"} : new String[] {"XADD", "{s}" + step, "*", "f", "v"});
+                ours.call(
+                        step++ % 2 == 0
+                                ? new String[] {"SET", "{s}" + step, "v"}
+                                : new String[] {"XADD", "{s}" + step, "*", "f", "v"});
             } while (!cursor.equals("0"));
             assertThat(missing).isEmpty();
             assertThat(step).isGreaterThan(50);
@@ -102,7 +108,9 @@ class KeySpaceTest {
             peers.same("XRANGE", "s", "-", "+");
             peers.same("KEYS", "*");
             peers.same("EXPIRE", "s", "1000");
-            assertThat(peers.ours().call("INFO", "keyspace")).contains("db7:keys=1,expires=1").doesNotContain("db0");
+            assertThat(peers.ours().call("INFO", "keyspace"))
+                    .contains("db7:keys=1,expires=1")
+                    .doesNotContain("db0");
             peers.same("RESET");
             peers.same("XLEN", "s");
         }
