@@ -82,7 +82,7 @@ final class RoomReader {
         close();
     }
 
-    /** As {@link #open(NativeRange)}, for a command that has begun. A key with the name is no error. */
+    /** As {@link #open(NativeRange)}, for a command that has started. A key with the name is no error. */
     @Nullable
     Room open(byte[] room) {
         return openAny(name.set(room));

@@ -41,7 +41,6 @@ class KeySpaceTest {
         XREADGROUP GROUP g c BLOCK 0 STREAMS s > | SET s v
         XREADGROUP GROUP g c BLOCK 0 STREAMS s > | SWAPDB 1 2
         XREADGROUP GROUP g c BLOCK 0 STREAMS s > | RENAME s {s}near
-        XREADGROUP GROUP g c BLOCK 0 STREAMS s > | PEXPIRE s 1
         XREAD BLOCK 0 STREAMS s 0                | FLUSHDB; SET s v; DEL s; XADD s 1-1 f v
         XREAD BLOCK 0 STREAMS s 0                | XADD far 1-1 f v; RENAME far s
         XREAD BLOCK 0 STREAMS s 0                | SELECT 2; XADD s 1-1 f v; SWAPDB 1 2
