@@ -47,6 +47,22 @@ class ClusterLeaderTest {
         members.close();
     }
 
+    @Test
+    void aFollowerPassesOnATransactionFromItsBeginning() throws IOException {
+        int follower = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
+        try (RespClient client = members.connect(follower, 0);
+                RespClient knowsSlots = members.connect(follower, 0)) {
+            client.call("MULTI");
+            assertThat(client.call("INCR", "a")).isEqualTo("QUEUED");
+            assertThat(client.call("EXEC")).isEqualTo(List.of(2L));
+
+            knowsSlots.call("READONLY");
+            knowsSlots.call("MULTI");
+            assertThat(knowsSlots.call("INCR", "a")).asString().contains("MOVED");
+            assertThat(knowsSlots.call("EXEC")).asString().contains("EXECABORT");
+        }
+    }
+
     /** For the leader, members that are paused are like those that it cannot reach, and that elect another one. */
     @Test
     void aLeaderThatIsCutOffStopsToAnswerReadsBeforeAnotherCanBeElected() throws Exception {

@@ -104,6 +104,26 @@ class SyncedNotificationsTest {
         }
     }
 
+    @Test
+    void transactionPublishesInOrderOnceItIsSynced() throws IOException {
+        try (RespTestServer server = start();
+                RawConnection subscriber = new RawConnection(server.port());
+                RawConnection client = new RawConnection(server.port())) {
+            subscriber.call("SUBSCRIBE", "news");
+            disk.hold();
+            try {
+                client.send("MULTI\r\nPUBLISH news 1\r\nSET a 1\r\nEXEC\r\nPUBLISH news 2\r\nSET end 1\r\n");
+                awaitKeys(server, 2);
+                assertThat(server.pubSub().deliveries()).isZero();
+                assertThat(subscriber.call("PING")).contains("pong");
+            } finally {
+                disk.release();
+            }
+            assertThat(subscriber.reply()).endsWith("\r\n1\r\n");
+            assertThat(subscriber.reply()).endsWith("\r\n2\r\n");
+        }
+    }
+
     /** Waits until this number of keys exists, synced or not. */
     private static void awaitKeys(RespTestServer server, long count) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);

@@ -78,6 +78,30 @@ class MovedShardTest {
     }
 
     @Test
+    void transactionNeedsAllItsKeysInOneGroup() throws IOException {
+        try (RespClient client = groups.connect(1)) {
+            client.call("MULTI");
+            client.call("SET", "{tx}key", "1");
+            groups.move("{tx}", 2);
+            assertThat(client.call("EXEC")).asString().contains(moved("{tx}key", 2));
+
+            client.call("MULTI");
+            assertThat(client.call("SET", "{tx}key", "1")).asString().contains("MOVED");
+            assertThat(client.call("EXEC")).asString().contains("EXECABORT");
+
+            groups.move("{tx}", 1);
+            client.call("MULTI");
+            client.call("SET", "{stays}key", "1");
+            client.call("SET", "{tx}key", "1");
+            groups.move("{tx}", 2);
+            assertThat(client.call("EXEC")).asString().contains("CROSSSLOT");
+            assertThat(client.call("GET", "{stays}key")).isNull();
+        } finally {
+            groups.move("{tx}", 1);
+        }
+    }
+
+    @Test
     void everyKindOfDataMovesAndReturns() {
         String large = "x".repeat(3 * ShardWriter.PIECE_BYTES_MAX);
         groups.call(1, "SET", "{a}key", "value", "EX", "1000");

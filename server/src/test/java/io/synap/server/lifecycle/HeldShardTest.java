@@ -1,0 +1,164 @@
+package io.synap.server.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.Slots;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.operation.StreamOperation.Field;
+import io.synap.protocol.operation.StreamOperation.NewEvent;
+import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.server.Eventually;
+import io.synap.server.kv.KvCommands;
+import io.synap.server.node.Access;
+import io.synap.server.node.Node;
+import io.synap.server.node.OperationBatch;
+import io.synap.server.node.Unit;
+import io.synap.server.process.RespClient;
+import io.synap.server.value.NativeText;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What clients see while a unit holds the shard of the names with {held} for long, as a script does. */
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class HeldShardTest {
+    private static final int SHARD = Slots.shardOf("held".getBytes(StandardCharsets.UTF_8));
+    private static final String HELD = "%7Bheld%7D";
+
+    private static ProgramServer server;
+    private static Node node;
+
+    /** Increments {held}n when it begins and when it ends. */
+    private static final class Hold implements AutoCloseable {
+        private final Access access = node.newAccess();
+        private final NativeText key = new NativeText().set("{held}n");
+        private final Unit unit;
+
+        Hold(long busyMillis) {
+            server.redis("SET", "{held}n", "0");
+            node.holds().busyAfter(busyMillis);
+            access.begin(1L << SHARD, true);
+            var _ = new KvCommands(access).increment(key, 1);
+            unit = access.pause();
+        }
+
+        @Override
+        public void close() {
+            access.resume(unit);
+            var _ = new KvCommands(access).increment(key, 1);
+            access.commit();
+            access.endBatch();
+        }
+    }
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws IOException {
+        server = new ProgramServer(folder, "server.event_loops=1", "persistence.segment_bytes=4mb");
+        node = TestServer.node(server.server());
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    private static CompletableFuture<JsonNode> ask(String request) {
+        return CompletableFuture.supplyAsync(() -> server.ask(request), Thread::startVirtualThread);
+    }
+
+    private static RespClient sent(String... command) throws IOException {
+        RespClient client = new RespClient(server.respPort());
+        client.send(command);
+        client.flush();
+        return client;
+    }
+
+    private static void assertOthersAreServed() {
+        assertThat(server.redis("SET", "free", "1")).isEqualTo("OK");
+        assertThat(server.redis("PING")).isEqualTo("PONG");
+        assertThat(server.redis("INFO", "everything")).asString().contains("connected_clients");
+        for (String path : List.of("/health", "/metrics", "/api/v1/kv/free", "/api/v1/replication")) {
+            assertThat(server.ask("GET " + path).has("http_status")).as(path).isFalse();
+        }
+    }
+
+    @Test
+    void requestsWaitAndSeeAllOfTheUnit() throws IOException {
+        Hold hold = new Hold(50_000);
+        CompletableFuture<JsonNode> value = ask("GET /api/v1/kv/" + HELD + "n");
+        CompletableFuture<JsonNode> names = ask("POST /api/v1/command {\"command\":\"kv.keys\",\"payload\":{}}");
+        try (RespClient get = sent("GET", "{held}n");
+                RespClient both = sent("MGET", "nothing", "{held}n");
+                RespClient keys = sent("KEYS", "*n");
+                RespClient remove = sent("DEL", "gone", "{held}gone")) {
+            try (hold) {
+                assertOthersAreServed();
+            }
+            assertThat(get.receive()).isEqualTo("2");
+            assertThat(both.receive()).hasToString("[null, 2]");
+            assertThat(keys.receive()).isEqualTo(List.of("{held}n"));
+            assertThat(remove.receive()).isEqualTo(0L);
+            assertThat(value.join().path("value").asText()).isEqualTo("2");
+            assertThat(names.join().toString()).containsOnlyOnce("{held}n");
+        }
+    }
+
+    @Test
+    void requestsAreRefusedAfterTheLimit() {
+        try (Hold _ = new Hold(50)) {
+            assertThat(server.redis("INCR", "{held}n")).asString().contains("BUSY Redis is busy running a script");
+            assertThat(server.redis("KEYS", "*")).asString().contains("BUSY");
+            assertThat(server.redis("FLUSHALL")).asString().contains("BUSY");
+            assertThat(server.ask("GET /api/v1/kv/" + HELD + "n")
+                            .path("http_status")
+                            .asInt())
+                    .isEqualTo(503);
+            assertOthersAreServed();
+        }
+        assertThat(server.redis("GET", "{held}n")).isEqualTo("2");
+    }
+
+    @Test
+    void blockedClientsAndSubscriptionsOutlastTheLimit() throws Exception {
+        server.redis("XADD", "{held}room", "1-1", "data", "before");
+        URI live = URI.create("http://" + server.httpAddress() + "/api/v1/streams/" + HELD + "room/events/live");
+        try (HttpClient http = HttpClient.newHttpClient();
+                Stream<String> events = http.send(HttpRequest.newBuilder(live).build(), BodyHandlers.ofLines())
+                        .body();
+                RespClient read = sent("XREAD", "BLOCK", "0", "STREAMS", "{held}room", "1-1")) {
+            Eventually.until(() -> node.waiters().count(SHARD) == 2);
+            try (Hold hold = new Hold(0)) {
+                hold.access.resume(hold.unit);
+                var rooms = new OperationBatch();
+                rooms.add(new StreamOperation.Append(
+                        Bytes.utf8("{held}room"),
+                        false,
+                        Trim.NONE,
+                        List.of(new NewEvent(
+                                new EventId(EventId.Kind.AUTOMATIC, 0, 0),
+                                List.of(new Field(Bytes.utf8("data"), Bytes.utf8("within")))))));
+                var _ = hold.access.write(rooms.operation(0), Access.noSink());
+                var _ = hold.access.pause();
+                assertOthersAreServed();
+            }
+            assertThat(read.receive()).asString().contains("within");
+            assertThat(events.filter(line -> line.contains("within")).findFirst())
+                    .isPresent();
+        }
+    }
+}

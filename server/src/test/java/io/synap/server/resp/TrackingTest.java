@@ -1,0 +1,138 @@
+package io.synap.server.resp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.Eventually;
+import io.synap.server.node.Expiry;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import redis.clients.jedis.DefaultJedisClientConfig;
+import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.JedisPooled;
+import redis.clients.jedis.csc.CacheConfig;
+
+@Timeout(60)
+class TrackingTest {
+    private static final RespTestServer SERVER = RespTestServer.start();
+
+    @AfterAll
+    static void stop() {
+        SERVER.close();
+    }
+
+    private static RawConnection connect(int version) throws IOException {
+        RawConnection client = new RawConnection(SERVER.port());
+        client.call("HELLO", "" + version);
+        return client;
+    }
+
+    private static String invalidate(String key) {
+        return ">2\r\n$10\r\ninvalidate\r\n*1\r\n$" + key.length() + "\r\n" + key + "\r\n";
+    }
+
+    /** The reply to an inline command and the messages about it. Redis sends those of BCAST after it has read all sockets. */
+    private static List<String> answers(RawConnection client, String command) throws IOException {
+        StringBuilder replies = new StringBuilder();
+        StringBuilder messages = new StringBuilder();
+        for (String line : List.of(command + "\r\nECHO end\r\n", "ECHO end\r\n")) {
+            client.send(line);
+            for (String each = client.reply(); !each.equals("$3\r\nend\r\n"); each = client.reply()) {
+                (each.startsWith(">") ? messages : replies).append(each);
+            }
+        }
+        return List.of(replies.toString(), messages.toString());
+    }
+
+    /** Commands with a semicolon between them are sent together. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "client tracking on,get a,set a 1,set a 2,mget a b,del a b,incr b,exists c,flushall",
+                "client tracking on,multi;get a;exec,set a 1,strlen a,rename a b,get b,select 1;set b 1",
+                "client tracking on,xlen room,xadd room 1-1 f v,xrange room - +,del room",
+                "client tracking on,get a,client tracking off,set a 1",
+                "client tracking on noloop,get a,set a 1",
+                "client tracking on optin,get a,set a 1,client caching yes;get a;get b,mset a 2 b 2",
+                "client tracking on optin,client caching yes;multi;get a;get b;exec;get c,set a 1,set b 1,set c 1",
+                "client tracking on optout,get a,set a 1,client caching no;get a;get b,mset a 2 b 2",
+                "client tracking on bcast prefix user:,set user:1 a,set item:1 a,expire user:1 100,del user:1",
+                "client tracking on bcast,set a 1,flushall"
+            })
+    void messagesAreThoseOfRedis(String commands) throws IOException {
+        try (Peers peers = Peers.redis(3)) {
+            for (String command : commands.replace(";", "\r\n").split(",", -1)) {
+                assertThat(answers(peers.ours(), command)).as(command).isEqualTo(answers(peers.theirs(), command));
+            }
+        }
+    }
+
+    @Test
+    void idleAndBlockedClientsHearOfWritesAndOfExpiry() throws IOException {
+        try (RawConnection cache = connect(3);
+                RawConnection writer = connect(2);
+                Expiry _ = new Expiry(SERVER.node(), 10, 100)) {
+            cache.call("CLIENT", "TRACKING", "ON", "NOLOOP");
+            cache.call("GET", "a");
+            writer.call("SET", "a", "1");
+            assertThat(cache.reply()).isEqualTo(invalidate("a"));
+            TransactionTest.exec(cache, "SET short 1 PX 20", "GET short");
+            cache.send("XREAD BLOCK 0 STREAMS never $\r\n");
+            assertThat(cache.reply()).isEqualTo(invalidate("short"));
+        }
+    }
+
+    @Test
+    void redirectedMessagesEndWithTheirConnection() throws IOException {
+        try (RawConnection cache = connect(3);
+                RawConnection writer = connect(2)) {
+            String id;
+            try (RawConnection messages = connect(2)) {
+                id = messages.call("CLIENT", "ID").strip().substring(1);
+                messages.call("SUBSCRIBE", "__redis__:invalidate");
+                cache.call("CLIENT", "TRACKING", "ON", "REDIRECT", id);
+                cache.call("MGET", "r1", "r2");
+                writer.call("SET", "r1", "1");
+                assertThat(messages.reply())
+                        .isEqualTo("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n*1\r\n$2\r\nr1\r\n");
+            }
+            while (writer.call("CLIENT", "LIST", "ID", id).contains("id=")) {
+                Thread.onSpinWait();
+            }
+            writer.call("SET", "r2", "1");
+            assertThat(cache.reply()).isEqualTo(">2\r\n$21\r\ntracking-redir-broken\r\n:" + id + "\r\n");
+            assertThat(cache.call("CLIENT", "INFO")).contains(" flags=tR ", " redir=" + id + " ");
+        }
+    }
+
+    @Test
+    void fullTableInvalidatesOldKeys() throws IOException {
+        try (RawConnection cache = connect(3)) {
+            cache.call("CLIENT", "TRACKING", "ON");
+            String name = "k".repeat(60_000);
+            int read = 0;
+            while (read < 1000 && !cache.call("GET", name + read).startsWith(">2\r\n$10\r\ninvalidate\r\n")) {
+                read++;
+            }
+            assertThat(read).isBetween(500, 600);
+        }
+    }
+
+    @Test
+    void jedisKeepsAValueUntilItChanges() throws IOException {
+        var config = DefaultJedisClientConfig.builder().resp3().build();
+        CacheConfig cache = CacheConfig.builder().maxSize(10).build();
+        try (JedisPooled jedis = new JedisPooled(new HostAndPort("127.0.0.1", SERVER.port()), config, cache);
+                RawConnection writer = connect(2)) {
+            writer.call("SET", "cached", "1");
+            assertThat(List.of(jedis.get("cached"), jedis.get("cached"))).containsOnly("1");
+            assertThat(jedis.getCache().getStats().getHitCount()).isEqualTo(1);
+            writer.call("SET", "cached", "2");
+            Eventually.until(() -> jedis.get("cached").equals("2"));
+        }
+    }
+}
