@@ -189,7 +189,7 @@ public final class Engine implements StateMachine, AutoCloseable {
         }
     }
 
-    /** As {@link #sequence}, without waiting for a long holder, whose operations are not logged yet. */
+    @Override
     public long appliedSequence(int shard) {
         Shard target = shards[shard];
         target.visit();

@@ -1,5 +1,8 @@
 package io.synap.protocol.state;
 
+import io.synap.protocol.Slots;
+import java.util.stream.IntStream;
+
 /**
  * A deterministic state, split into {@link io.synap.protocol.Slots#SHARDS} shards. Each shard counts the operations
  * applied to it as its <em>sequence</em>. Thread-safe: it takes each shard's lock itself. While a shard is restored or
@@ -8,6 +11,16 @@ package io.synap.protocol.state;
 public interface StateMachine {
     /** The number of operations applied to the shard since it was created. */
     long sequence(int shard);
+
+    /** As {@link #sequence}, for figures: it does not wait for a long script, and counts its operations before they are logged. */
+    default long appliedSequence(int shard) {
+        return sequence(shard);
+    }
+
+    /** The sum of {@link #appliedSequence} of all shards. */
+    default long appliedOperations() {
+        return IntStream.range(0, Slots.SHARDS).mapToLong(this::appliedSequence).sum();
+    }
 
     /** The time of the shard's last operation, milliseconds since 1970. */
     long time(int shard);

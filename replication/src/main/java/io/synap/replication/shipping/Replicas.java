@@ -98,7 +98,7 @@ public final class Replicas {
     /** All known replicas by their names. */
     public List<ReplicaStatus> status() {
         List<ReplicaStatus> list = new ArrayList<>();
-        long operations = source.sequences().total();
+        long operations = source.machine().appliedOperations();
         long now = timing.stateMillis().getAsLong();
         all.values().forEach(each -> list.add(each.status(operations, now, source.log())));
         list.sort(Comparator.comparing(ReplicaStatus::name));

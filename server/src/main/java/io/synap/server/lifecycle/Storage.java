@@ -371,7 +371,7 @@ final class Storage implements Stored, AutoCloseable {
 
     @Override
     public long operations() {
-        return sequences(engine).total();
+        return engine.appliedOperations();
     }
 
     /**

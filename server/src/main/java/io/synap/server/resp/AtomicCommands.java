@@ -90,6 +90,11 @@ final class AtomicCommands {
         }
     }
 
+    /** Whether a command of a transaction or a script is being executed. */
+    boolean isExecuting() {
+        return depth > 0;
+    }
+
     int capturedLength() {
         return capturedLength;
     }

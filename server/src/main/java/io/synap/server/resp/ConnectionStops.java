@@ -104,7 +104,7 @@ final class ConnectionStops {
 
     /** Stops until the current command is answered. */
     Suspension suspend() {
-        if (connection.loop().access().isInUnit()) {
+        if (connection.loop().atomic().isExecuting()) {
             throw Transaction.notAllowed();
         }
         Suspension started = new Suspension(connection, eventLoop);

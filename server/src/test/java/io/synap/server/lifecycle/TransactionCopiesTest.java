@@ -68,7 +68,7 @@ class TransactionCopiesTest {
         try (ProgramServer primary = new ProgramServer(folder.resolve("one"), SMALL_FILES);
                 ProgramServer replica = new ProgramServer(folder.resolve("two"), SMALL_FILES)) {
             primary.redis("MSET", "a", "0", "b", "0");
-            replica.redis("REPLICAOF", "127.0.0.1", Integer.toString(primary.respPort()));
+            replica.ask("POST /api/v1/replication/follow {\"address\":\"" + primary.address() + "\",\"replace\":true}");
             replica.awaitCopyOf(primary);
             try (RespClient cache = new RespClient(replica.respPort());
                     RespClient messages = new RespClient(replica.respPort())) {

@@ -2,19 +2,23 @@ package io.synap.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.TrackingArgs;
+import io.lettuce.core.support.caching.CacheAccessor;
+import io.lettuce.core.support.caching.CacheFrontend;
+import io.lettuce.core.support.caching.ClientSideCaching;
 import io.synap.server.Eventually;
 import io.synap.server.node.Expiry;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import redis.clients.jedis.DefaultJedisClientConfig;
-import redis.clients.jedis.HostAndPort;
-import redis.clients.jedis.JedisPooled;
-import redis.clients.jedis.csc.CacheConfig;
 
 @Timeout(60)
 class TrackingTest {
@@ -123,16 +127,19 @@ class TrackingTest {
     }
 
     @Test
-    void jedisKeepsAValueUntilItChanges() throws IOException {
-        var config = DefaultJedisClientConfig.builder().resp3().build();
-        CacheConfig cache = CacheConfig.builder().maxSize(10).build();
-        try (JedisPooled jedis = new JedisPooled(new HostAndPort("127.0.0.1", SERVER.port()), config, cache);
+    void lettuceKeepsAValueUntilItChanges() throws IOException {
+        Map<String, String> kept = new ConcurrentHashMap<>();
+        RedisClient lettuce = RedisClient.create("redis://127.0.0.1:" + SERVER.port());
+        try (CacheFrontend<String, String> cache = ClientSideCaching.enable(
+                        CacheAccessor.forMap(kept), lettuce.connect(), TrackingArgs.Builder.enabled());
                 RawConnection writer = connect(2)) {
             writer.call("SET", "cached", "1");
-            assertThat(List.of(jedis.get("cached"), jedis.get("cached"))).containsOnly("1");
-            assertThat(jedis.getCache().getStats().getHitCount()).isEqualTo(1);
+            assertThat(cache.get("cached")).isEqualTo("1");
+            assertThat(kept).containsKey("cached");
             writer.call("SET", "cached", "2");
-            Eventually.until(() -> jedis.get("cached").equals("2"));
+            Eventually.until(() -> cache.get("cached").equals("2"));
+        } finally {
+            lettuce.shutdown(Duration.ZERO, Duration.ofSeconds(10));
         }
     }
 }
