@@ -119,7 +119,7 @@ public final class ShardLock {
         return (int) STATE.getAcquire(this) >= LONG;
     }
 
-    /** When the last long holder has begun, by {@link System#nanoTime}. */
+    /** When the last long holder has started, by {@link System#nanoTime}. */
     public long longSinceNanos() {
         return longSinceNanos;
     }

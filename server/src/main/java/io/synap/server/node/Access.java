@@ -31,7 +31,7 @@ public final class Access extends ShardHolder {
     private final Admission admission;
     private final Outcome outcome = new Outcome();
     private final NativeBuffer scratch = new NativeBuffer(64 * 1024);
-    private final ExpiredKeys expired = new ExpiredKeys();
+    private final ExpiredKeys expired;
     private final SessionWrites session;
     private final LogWaker waker;
     private final RoomKeys rooms;
@@ -39,6 +39,7 @@ public final class Access extends ShardHolder {
     Access(Node node, Admission admission) {
         super(node);
         this.admission = admission;
+        this.expired = new ExpiredKeys(node.keyChanges().expiredFields);
         this.waker = new LogWaker(log, node.repliesAwaitSync());
         this.session = new SessionWrites(node);
         this.rooms = new RoomKeys(node, this);

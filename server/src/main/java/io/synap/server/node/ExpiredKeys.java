@@ -24,8 +24,14 @@ final class ExpiredKeys implements ValueSink {
             PREFIX_BYTES + NAMES_BYTES_MAX + LENGTH_BYTES + EncodedOperation.KEY_BYTES_MAX;
 
     private final NativeBuffer buffer = new NativeBuffer(1024);
+    private final ValueSink fields;
     private int used;
     private int database;
+
+    /** @param fields is told the hashes whose fields expire */
+    ExpiredKeys(ValueSink fields) {
+        this.fields = fields;
+    }
 
     /** Starts a step with a maximum number of items, whose keys are all in one database; returns the operation to apply. */
     long propose(long itemsMax, int ofKeys) {
@@ -42,6 +48,11 @@ final class ExpiredKeys implements ValueSink {
         Memory.putShort(at, (short) length);
         Memory.copy(Entry.key(entry), at + LENGTH_BYTES, length);
         used += LENGTH_BYTES + length;
+    }
+
+    @Override
+    public void fieldsExpired(long entry, boolean all) {
+        fields.fieldsExpired(entry, all);
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.synap.server.node;
 
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.kv.Entry;
 import io.synap.protocol.Slots;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.operation.Bytes;
@@ -8,7 +10,7 @@ import io.synap.protocol.operation.OperationType;
 import io.synap.server.limit.Limit;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Tells watches and the caches of clients when a key or a room changes. Thread-safe. An observer that is added before a read learns of
@@ -33,6 +35,23 @@ public final class KeyChanges {
     private final KeyObservers tracked = new KeyObservers();
     private final Set<Cache> caches = ConcurrentHashMap.newKeySet();
     private final Set<Cache> ofAllNames = ConcurrentHashMap.newKeySet();
+
+    /** The shards take turns to drop a name. */
+    private final AtomicInteger evicted = new AtomicInteger();
+
+    /** For ADVANCE, which does not list the hashes whose fields it removes. */
+    final ValueSink expiredFields = new ValueSink() {
+        @Override
+        public void value(long entry) {}
+
+        @Override
+        public void fieldsExpired(long entry, boolean all) {
+            if (!caches.isEmpty()) {
+                byte[] name = Memory.toArray(Entry.key(entry), Entry.keyLength(entry));
+                tellCaches(Slots.shardOf(name), Bytes.of(name), 0);
+            }
+        }
+    };
 
     /** Whether there has ever been an observer. One field, because every write reads it. */
     private volatile boolean isUsed;
@@ -77,7 +96,7 @@ public final class KeyChanges {
     public void track(Cache cache, long name, int length) {
         int shard = Slots.shardOf(name, length);
         while (tracked.bytes() > TRACKED_BYTES_MAX) {
-            if (tracked.evict(ThreadLocalRandom.current().nextInt(Slots.SHARDS))) {
+            if (tracked.evict(evicted.getAndIncrement() & Slots.SHARDS - 1)) {
                 Limit.TRACKED_KEYS.reached();
             }
         }
@@ -108,7 +127,7 @@ public final class KeyChanges {
         } else if (OperationType.isOfDatabase(type) && !isOfGroups(type)) {
             Bytes name =
                     Bytes.of(Memory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
-            if (watched.hasAny(shard)) {
+            if (watched.hasAny(shard) && type != OperationType.ROOM_EXPIRED) {
                 watched.tell(shard, name, database, false);
             }
             tellCaches(shard, name, database);

@@ -87,7 +87,7 @@ final class KeyObservers {
         }
     }
 
-    /** Removes the names of a shard without telling anybody. */
+    /** Removes the names of a shard without telling their observers. */
     void clear(int shard) {
         var table = tables.get(shard);
         synchronized (table) {

@@ -187,7 +187,7 @@ public final class Node {
         }
         replaying.take(set, false, true);
         try {
-            replayed.replay(record, shard -> shards[shard]);
+            replayed.replay(record, shard -> shards[shard], keyChanges.expiredFields);
             for (int i = 0; i < record.count(); i++) {
                 keyChanges.applied(record.shard(i), record.operation(i));
             }

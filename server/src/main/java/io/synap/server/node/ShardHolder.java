@@ -28,7 +28,7 @@ public abstract sealed class ShardHolder extends ShardReader permits Access {
      * <p>A unit takes other shards when it uses them, but that can fail with {@link ShardBusyException}. Only the first write is refused
      * for lack of memory, and keys are evicted after the unit.
      *
-     * @throws SynapException as {@link #ensureServed}, or {@link ShardBusyException}; then no unit has begun
+     * @throws SynapException as {@link #ensureServed}, or {@link ShardBusyException}; then no unit has started
      */
     public void begin(long shards) {
         begin(shards, false);
@@ -82,7 +82,7 @@ public abstract sealed class ShardHolder extends ShardReader permits Access {
         }
     }
 
-    /** Runs an action after the unit, with the log position that must be synced before anybody may learn of the unit; 0 for none. */
+    /** Runs an action after the unit, with the log position that must be synced before a client may learn of the unit; 0 for none. */
     public void afterCommit(LongConsumer action) {
         unit.actions.add(action);
     }
@@ -115,7 +115,7 @@ public abstract sealed class ShardHolder extends ShardReader permits Access {
         return paused;
     }
 
-    /** Continues a paused unit, at the time at which it has begun. This access must not be in a unit. */
+    /** Continues a paused unit, at the time at which it has started. This access must not be in a unit. */
     public void resume(Unit paused) {
         spare = unit;
         use(paused);

@@ -23,7 +23,7 @@ public final class Unit {
 
     public static final int OPERATIONS_MAX = 500_000;
 
-    /** A command that has begun can go on until these limits. They leave space below the largest record of the log. */
+    /** A command that has started can go on until these limits. They leave space below the largest record of the log. */
     private static final long RECORD_BYTES_MAX = 1000L << 20;
 
     private static final int RECORD_OPERATIONS_MAX = 4 * OPERATIONS_MAX;

@@ -66,7 +66,7 @@ public final class NotificationQueue {
         queue.add(notice);
     }
 
-    private void drop() {
+    void drop() {
         dropped.increment();
         if (dropping.compareAndSet(false, true)) {
             LOG.warn("more keyspace notifications wait than {} MiB hold: some are dropped", BYTES_MAX >> 20);

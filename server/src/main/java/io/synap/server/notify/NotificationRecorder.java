@@ -32,6 +32,7 @@ public final class NotificationRecorder {
     private final BodyReader body = new BodyReader();
     private final ExpiredKeys expired = new ExpiredKeys();
     private final Outcome replayed = new Outcome();
+    private long gatheredBytes;
     private boolean offered;
 
     // The current operation.
@@ -66,17 +67,18 @@ public final class NotificationRecorder {
     }
 
     /** Applies a record that the primary has logged, as {@link Shard#replay}; {@link #commit} follows. */
-    public void replay(RecordBuilder record, IntFunction<Shard> shards) {
+    public void replay(RecordBuilder record, IntFunction<Shard> shards, ValueSink ofAdvance) {
         wanted = notices.wanted();
         for (int i = 0; i < record.count(); i++) {
             Shard shard = shards.apply(record.shard(i));
             long operation = record.operation(i);
+            ValueSink plain = isAdvance(operation) ? ofAdvance : ValueSink.NONE;
             if (wanted == 0) {
-                shard.replay(record.sequence(i), record.time(), operation, replayed, ValueSink.NONE);
+                shard.replay(record.sequence(i), record.time(), operation, replayed, plain);
                 continue;
             }
             look(shard, operation, record.time());
-            ValueSink sink = isAdvance(operation) ? expired.before(ValueSink.NONE) : ValueSink.NONE;
+            ValueSink sink = isAdvance(operation) ? expired.before(plain) : plain;
             shard.replay(record.sequence(i), record.time(), operation, replayed, sink);
             note(shard, operation, replayed);
         }
@@ -96,6 +98,7 @@ public final class NotificationRecorder {
             notices.offer(notice);
         }
         gathered.clear();
+        gatheredBytes = 0;
         offered = true;
     }
 
@@ -350,7 +353,14 @@ public final class NotificationRecorder {
 
     private void add(KeyEvent event) {
         Notification notice = notification(event);
-        if (notice != null) {
+        if (notice == null) {
+            return;
+        }
+        // A script can cause more events than the queue would take.
+        if (gatheredBytes + notice.size() > NotificationQueue.BYTES_MAX) {
+            notices.drop();
+        } else {
+            gatheredBytes += notice.size();
             gathered.add(notice);
         }
     }

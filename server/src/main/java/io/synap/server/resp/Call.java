@@ -98,7 +98,7 @@ final class Call implements Request {
         return new Call(loop, reply, kv, receiver);
     }
 
-    /** Calls the handler of the command that has begun. */
+    /** Calls the handler of the command that has started. */
     void execute(Command command) {
         Tracking tracking = caller().client().tracking();
         if (tracking != null) {
@@ -369,11 +369,11 @@ final class Call implements Request {
 
     /** Executes a handler of collections, or continues its steps. */
     void executeOrContinue(CollectionCommands.Handler handler) {
-        Steps begun = progress == null ? null : progress.takeSteps();
-        if (begun == null) {
+        Steps started = progress == null ? null : progress.takeSteps();
+        if (started == null) {
             handler.execute(this);
         } else {
-            run(begun);
+            run(started);
         }
     }
 

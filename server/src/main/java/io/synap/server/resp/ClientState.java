@@ -315,8 +315,8 @@ final class ClientState implements AccessControl.Client {
         return transaction;
     }
 
-    void transaction(Transaction begun) {
-        transaction = begun;
+    void transaction(Transaction started) {
+        transaction = started;
     }
 
     long queuedBytes() {
@@ -338,8 +338,8 @@ final class ClientState implements AccessControl.Client {
         return watch;
     }
 
-    void watch(KeyWatch begun) {
-        watch = begun;
+    void watch(KeyWatch started) {
+        watch = started;
     }
 
     void unwatch() {
@@ -354,8 +354,8 @@ final class ClientState implements AccessControl.Client {
         return tracking;
     }
 
-    void tracking(Tracking begun) {
-        tracking = begun;
+    void tracking(Tracking started) {
+        tracking = started;
     }
 
     void endTracking() {

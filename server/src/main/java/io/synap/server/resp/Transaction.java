@@ -68,7 +68,7 @@ final class Transaction {
     }
 
     /**
-     * Adds a copy of the command that a call has begun. Access control must have let it in.
+     * Adds a copy of the command that a call has started. Access control must have let it in.
      *
      * @throws SynapException if it is refused; the caller must then {@link #fail}
      */

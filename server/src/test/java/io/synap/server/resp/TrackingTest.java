@@ -59,6 +59,7 @@ class TrackingTest {
                 "client tracking on,get a,set a 1,set a 2,mget a b,del a b,incr b,exists c,flushall",
                 "client tracking on,multi;get a;exec,set a 1,strlen a,rename a b,get b,select 1;set b 1",
                 "client tracking on,xlen room,xadd room 1-1 f v,xrange room - +,del room",
+                "client tracking on,hget h f,hset h f 1,hgetall h,multi;hdel h f;get a;exec",
                 "client tracking on,get a,client tracking off,set a 1",
                 "client tracking on noloop,get a,set a 1",
                 "client tracking on optin,get a,set a 1,client caching yes;get a;get b,mset a 2 b 2",
@@ -85,8 +86,10 @@ class TrackingTest {
             writer.call("SET", "a", "1");
             assertThat(cache.reply()).isEqualTo(invalidate("a"));
             TransactionTest.exec(cache, "SET short 1 PX 20", "GET short");
-            cache.send("XREAD BLOCK 0 STREAMS never $\r\n");
             assertThat(cache.reply()).isEqualTo(invalidate("short"));
+            TransactionTest.exec(cache, "HSET hash a 1 b 2", "HPEXPIRE hash 20 FIELDS 1 a", "HLEN hash");
+            cache.send("XREAD BLOCK 0 STREAMS never $\r\n");
+            assertThat(cache.reply()).isEqualTo(invalidate("hash"));
         }
     }
 

@@ -94,7 +94,7 @@ class TransactionTest {
     }
 
     private static void run(List<Callable<Void>> clients) throws Exception {
-        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (Future<Void> each : threads.invokeAll(clients)) {
                 each.get();
             }
