@@ -51,6 +51,7 @@
     <version.errorprone>2.50.0</version.errorprone>
     <version.hdrhistogram>2.2.2</version.hdrhistogram>
     <version.jackson>2.22.4</version.jackson>
+    <version.luajava>4.0.2</version.luajava>
     <version.jedis>6.0.0</version.jedis>
     <version.jline>3.30.6</version.jline>
     <version.json-schema-validator>1.5.9</version.json-schema-validator>
@@ -201,6 +202,12 @@
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcutil-jdk18on</artifactId>
         <version>${version.bouncycastle}</version>
+      </dependency>
+      <dependency>
+        <groupId>party.iroiro.luajava</groupId>
+        <artifactId>lua51-platform</artifactId>
+        <version>${version.luajava}</version>
+        <classifier>natives-desktop</classifier>
       </dependency>
       <dependency>
         <groupId>com.bucket4j</groupId>

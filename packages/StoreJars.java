@@ -40,6 +40,7 @@ final class StoreJars {
     private static final String NATIVE = "META-INF/native/";
     private static final Pattern NATIVE_OF_JNA = Pattern.compile("com/sun/jna/([^/]+-[^/]+)/.*");
     private static final Pattern NATIVE_OF_LZ4 = Pattern.compile("net/jpountz/util/([^/]+/[^/]+)/.*");
+    private static final Pattern NATIVE_OF_LUA = Pattern.compile("(lib)?lua51\\w*\\.(so|dylib|dll)");
     private static final Pattern FOR_WINDOWS =
             Pattern.compile("com/sun/jna/platform/win32/.*|org/jline/nativ/Windows/.*");
 
@@ -115,6 +116,9 @@ final class StoreJars {
         Matcher lz4 = NATIVE_OF_LZ4.matcher(name);
         if (lz4.matches()) {
             return lz4.group(1).equals((MAC ? "darwin/" : "linux/") + System.getProperty("os.arch"));
+        }
+        if (NATIVE_OF_LUA.matcher(name).matches()) {
+            return name.equals("liblua51" + (ARM ? "arm64" : "64") + (MAC ? ".dylib" : ".so"));
         }
         if (name.startsWith(NATIVE) && !entry.isDirectory()) {
             return name.endsWith(MAC ? ".jnilib" : ".so") && name.contains(ARM ? "aarch_64" : "x86_64");

@@ -20,6 +20,7 @@ public final class CommandCatalogue {
                     GeoCatalogue.ALL,
                     ListCatalogue.ALL,
                     BitCatalogue.ALL,
+                    ScriptCatalogue.ALL,
                     StreamCatalogue.ALL,
                     TopicCatalogue.ALL,
                     QueueCatalogue.ALL,

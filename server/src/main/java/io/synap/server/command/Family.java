@@ -15,6 +15,8 @@ public enum Family {
     GEO("geo", "@geo", Domain.KV),
     BITMAP("bitmap", "@bitmap", Domain.KV),
     HYPERLOGLOG("hyperloglog", "@hyperloglog", Domain.KV),
+    /** Scripts and functions. */
+    SCRIPT("scripting", "@scripting", Domain.KV),
     /** Rooms: streams of events, and the groups that share a room's events. */
     STREAM("stream", "@stream", Domain.STREAM),
     /** Topics: events in partitions. */

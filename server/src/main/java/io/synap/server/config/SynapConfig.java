@@ -19,6 +19,7 @@ public record SynapConfig(
         MemoryConfig memory,
         PersistenceConfig persistence,
         LimitsConfig limits,
+        ScriptsConfig scripts,
         PubSubConfig pubsub,
         MetricsConfig metrics,
         LoggingConfig logging,

@@ -28,8 +28,19 @@ record CommandLabels(KvCommand kv, @Nullable NamedFamily family, int operation) 
             case STREAM -> named(NamedFamily.STREAM, command);
             case TOPIC -> named(NamedFamily.TOPIC, command);
             case GROUP -> named(NamedFamily.GROUP, command);
-            case HASH, LIST, SET, SORTED_SET, GEO, BITMAP, HYPERLOGLOG, PUBSUB, PRESENCE, LOGS, CONNECTION, SERVER ->
-                new CommandLabels(KvCommand.OTHER, null, 0);
+            case HASH,
+                    LIST,
+                    SET,
+                    SORTED_SET,
+                    GEO,
+                    BITMAP,
+                    HYPERLOGLOG,
+                    SCRIPT,
+                    PUBSUB,
+                    PRESENCE,
+                    LOGS,
+                    CONNECTION,
+                    SERVER -> new CommandLabels(KvCommand.OTHER, null, 0);
         };
     }
 

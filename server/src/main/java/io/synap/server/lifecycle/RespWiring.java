@@ -6,12 +6,15 @@ import io.synap.server.config.ContainerMemory;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.RedisConfig;
 import io.synap.server.config.RespConfig;
+import io.synap.server.config.ScriptsConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.node.ConnectionLimit;
 import io.synap.server.replica.ReplicationAdmin;
 import io.synap.server.resp.RespAdmin;
+import io.synap.server.resp.RespServer;
 import io.synap.server.resp.RespSettings;
 import io.synap.server.resp.RespTuning;
+import io.synap.server.script.ScriptLimits;
 import io.synap.server.stream.StreamLimits;
 import io.synap.server.telemetry.KvCommand;
 import io.synap.server.telemetry.KvOutcome;
@@ -74,6 +77,13 @@ final class RespWiring implements RespAdmin {
                 config.resp().outputBufferBytesMax(),
                 streams(config),
                 QueueWiring.limits(config));
+    }
+
+    /** Applies the settings of scripts, and later changes of the settings that can change. */
+    static void follow(RespServer server, SynapConfig config, LiveSettings live) {
+        ScriptsConfig scripts = config.scripts();
+        server.change(new ScriptLimits(scripts.timeMillisMax(), scripts.loopTimeMillisMax(), scripts.memoryBytesMax()));
+        live.onChange(changed -> server.change(tuning(changed.resp())));
     }
 
     /** The limits of rooms, on every transport. */

@@ -239,7 +239,7 @@ public final class SynapServer {
                 pubSub,
                 new RespWiring(live, operations, telemetry, opened, copies),
                 () -> new RespMetricsWiring(telemetry, tracing.tracing()));
-        live.onChange(changed -> edge.change(RespWiring.tuning(changed.resp())));
+        RespWiring.follow(edge, config, live);
         if (config.resp().enabled()) {
             resp = edge;
             respPort = Edges.await(

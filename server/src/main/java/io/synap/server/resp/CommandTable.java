@@ -60,6 +60,9 @@ final class CommandTable {
         table.add("MONITOR", shared.monitors()::begin);
         new DurabilityCommands(shared).register(table);
         new ClusterCommands(shared.node()).register(table);
+        ScriptRunner runner = new ScriptRunner(shared.scripts(), shared.node().newRandom());
+        new ScriptCommands(shared.scripts(), runner).register(table);
+        new FunctionCommands(shared.scripts(), runner).register(table);
         new WaitCommands(shared.node()).register(table);
         table.requireComplete();
         return table;

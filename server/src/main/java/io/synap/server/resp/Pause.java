@@ -17,7 +17,7 @@ record Pause(long untilMillis, boolean all) {
     boolean holds(ClientState client, Command command) {
         Transaction transaction = client.transaction();
         boolean executes = transaction != null && transaction.changes() && TransactionCommands.isExec(command);
-        return (all || executes || command.writes() || command.publishes())
+        return (all || executes || command.writes() || command.publishes() || ScriptRunner.mayWrite(command))
                 && !command.lowerName().equals(EXEMPT);
     }
 

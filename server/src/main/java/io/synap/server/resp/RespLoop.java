@@ -182,6 +182,10 @@ final class RespLoop {
         return executing;
     }
 
+    void executing(boolean commands) {
+        executing = commands;
+    }
+
     /** The time of the current or last batch. */
     long now() {
         return access.now();

@@ -5,6 +5,7 @@ import io.synap.server.command.AccessControl;
 import io.synap.server.node.BufferBudget;
 import io.synap.server.node.Node;
 import io.synap.server.pubsub.PubSub;
+import io.synap.server.script.ScriptLimits;
 import io.synap.server.socket.FreePorts;
 import io.synap.server.tls.ListenerTls;
 import io.synap.server.tls.PeerTls;
@@ -67,8 +68,12 @@ public final class RespServer {
         return (access, loop, replyBytesMax) -> new LocalCommands(shared, metrics.get(), access, loop, replyBytesMax);
     }
 
-    /** Stops listening and closes all connections. */
+    /** Ends long scripts, stops listening and closes all connections. */
     public Future<Void> stop() {
+        return Future.fromCompletionStage(shared.scripts().stop()).compose(_ -> undeploy());
+    }
+
+    private Future<Void> undeploy() {
         String id = deployment;
         if (id == null) {
             return Future.succeededFuture();
@@ -80,6 +85,11 @@ public final class RespServer {
     /** Changes settings while it runs; open connections stay open. */
     public void change(RespTuning tuning) {
         shared.change(tuning);
+    }
+
+    /** Sets the limits of the scripts that begin later. */
+    public void change(ScriptLimits limits) {
+        shared.scripts().limit(limits);
     }
 
     /** The buffers of all connections. */

@@ -17,6 +17,7 @@ final class RespShared {
     private final PubSub pubSub;
     private final RespAdmin admin;
     private final Clients clients;
+    private final Scripts scripts;
     private final List<RespLoop> loops = new CopyOnWriteArrayList<>();
     private final Statistics statistics;
     private final long startedMillis;
@@ -37,6 +38,7 @@ final class RespShared {
         this.control = control;
         this.pubSub = pubSub;
         this.admin = admin;
+        this.scripts = new Scripts(node);
         this.clients = new Clients(node);
         this.statistics = new Statistics(loops, clients);
         this.startedMillis = node.time().steadyMillis();
@@ -68,6 +70,10 @@ final class RespShared {
 
     Monitors monitors() {
         return monitors;
+    }
+
+    Scripts scripts() {
+        return scripts;
     }
 
     SlowLog slowLog() {

@@ -89,6 +89,9 @@ final class OtherValues {
         others.put("limits.groups_max", "10");
         others.put("limits.partitions_max", "10");
         others.put("limits.group_members_max", "10");
+        others.put("scripts.time_millis_max", "500");
+        others.put("scripts.loop_time_millis_max", "100");
+        others.put("scripts.memory_bytes_max", "8mb");
         others.put("pubsub.subscriptions_max", "1000");
         others.put("pubsub.channel_bytes_max", "100");
         others.put("pubsub.buffer_messages_max", "10");

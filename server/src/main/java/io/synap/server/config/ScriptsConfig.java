@@ -1,0 +1,22 @@
+package io.synap.server.config;
+
+/** The section {@code scripts}. */
+@Section("Lua scripts and functions.")
+public record ScriptsConfig(
+        @Setting(
+                value = "30000",
+                range = "10..3600000",
+                about = "Milliseconds after which a script is ended; its writes until then stay.")
+        int timeMillisMax,
+
+        @Setting(
+                value = "2000",
+                range = "10..3600000",
+                about = "The same for a script that cannot leave its event loop, such as one in a transaction.")
+        int loopTimeMillisMax,
+
+        @Setting(
+                value = "64mb",
+                range = "4mb..1gb",
+                about = "Maximum memory of a running script, and maximum size of its result.")
+        long memoryBytesMax) {}

@@ -1,0 +1,285 @@
+package io.synap.server.resp;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.rdb.Payload;
+import io.synap.protocol.rdb.RdbException;
+import io.synap.protocol.resp.Glob;
+import io.synap.server.script.Invocation;
+import io.synap.server.script.Libraries;
+import io.synap.server.script.Library;
+import io.synap.server.script.Script;
+import io.synap.server.security.Domain;
+import io.synap.server.security.Permission;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
+
+/** FCALL, FCALL_RO and FUNCTION. Confined to one event loop. */
+final class FunctionCommands {
+    private static final int NAME_BYTES_MAX = 1025;
+    private static final long RESTORE_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
+
+    private final Scripts scripts;
+    private final Libraries libraries;
+    private final ScriptRunner runner;
+
+    FunctionCommands(Scripts scripts, ScriptRunner runner) {
+        this.scripts = scripts;
+        this.libraries = scripts.libraries();
+        this.runner = runner;
+    }
+
+    void register(CommandTable table) {
+        table.add("FCALL", call -> run(call, false));
+        table.add("FCALL_RO", call -> run(call, true));
+        table.add(
+                "FUNCTION",
+                new Subcommands("FUNCTION")
+                        .add("LOAD", -3, "Store a library; with REPLACE also if it exists.", changing(this::load))
+                        .add("DELETE", 3, "Remove a library.", changing(this::delete))
+                        .add("FLUSH", -2, "Remove all libraries.", changing(this::flush))
+                        .add(
+                                "RESTORE",
+                                -3,
+                                "Store the libraries of a payload, with APPEND, REPLACE or FLUSH.",
+                                changing(this::restore))
+                        .add("DUMP", 2, "Return all libraries as a payload.", this::dump)
+                        .add(
+                                "LIST",
+                                -2,
+                                "Describe the libraries; the options are LIBRARYNAME and WITHCODE.",
+                                this::list)
+                        .add("STATS", 2, "Describe the oldest long function, and count the libraries.", this::stats)
+                        .add(
+                                "KILL",
+                                2,
+                                "Stop the long functions that have not written.",
+                                call -> scripts.kill(call, true)));
+    }
+
+    private void run(Call call, boolean readsOnly) {
+        Libraries.Found found = libraries.find(call.arguments().latin1(1, NAME_BYTES_MAX));
+        if (found == null) {
+            throw Call.error("Function not found");
+        }
+        long count = call.integerOr(2, Long.MIN_VALUE);
+        if (count == Long.MIN_VALUE) {
+            throw Call.error("Bad number of keys provided");
+        }
+        Library.Function function = found.function();
+        runner.run(
+                call,
+                found.library().script(),
+                function.name(),
+                function.flags(),
+                ScriptRunner.keys(call, count),
+                readsOnly);
+    }
+
+    /** Functions run with the rights of their callers, so only an administrator may change them. */
+    private static CommandHandler changing(CommandHandler handler) {
+        return call -> {
+            call.allowed().rights().requireAll(Domain.ADMIN, Permission.ADMIN);
+            if (call.access().isInUnit()) {
+                throw Transaction.notAllowed();
+            }
+            call.access().ensureServing();
+            handler.execute(call);
+        };
+    }
+
+    private void load(Call call) {
+        for (int i = 2; i < call.count() - 1; i++) {
+            if (!call.is(i, "REPLACE")) {
+                throw Call.error("Unknown option given: " + CommandTable.cText(call.arguments(), i, NAME_BYTES_MAX));
+            }
+        }
+        boolean replaces = call.count() > 3;
+        Library library =
+                Library.of(ScriptCommands.code(call, call.count() - 1), runner.interpreter(), scripts.limits());
+        change(call, reply -> reply.bulk(library.name()), all -> {
+            if (all.put(library.name(), library) != null && !replaces) {
+                throw Call.error("Library '" + library.name() + "' already exists");
+            }
+        });
+    }
+
+    private void delete(Call call) {
+        String name = call.arguments().latin1(2, Script.BYTES_MAX);
+        change(call, Reply::ok, all -> {
+            if (all.remove(name) == null) {
+                throw Call.error("Library not found");
+            }
+        });
+    }
+
+    private void flush(Call call) {
+        if (call.count() > 3) {
+            throw Subcommands.wrongArguments(call, "FUNCTION");
+        }
+        if (!ScriptCommands.hasFlushMode(call)) {
+            throw Call.error("FUNCTION FLUSH only supports SYNC|ASYNC option");
+        }
+        change(call, Reply::ok, Map::clear);
+    }
+
+    private void restore(Call call) {
+        if (call.count() > 4) {
+            throw Subcommands.wrongArguments(call, "FUNCTION");
+        }
+        boolean flushes = call.count() == 4 && call.is(3, "FLUSH");
+        boolean replaces = call.count() == 4 && call.is(3, "REPLACE");
+        if (call.count() == 4 && !flushes && !replaces && !call.is(3, "APPEND")) {
+            throw Call.error("Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
+        }
+        List<Library> restored = read(call.arguments().bytes(2));
+        change(call, Reply::ok, all -> {
+            if (flushes) {
+                all.clear();
+            }
+            for (Library library : restored) {
+                if (all.put(library.name(), library) != null && !replaces) {
+                    throw Call.error("Library " + library.name() + " already exists");
+                }
+            }
+        });
+    }
+
+    private List<Library> read(byte[] payload) {
+        if (!Payload.isIntact(ByteBuffer.wrap(payload))) {
+            throw Call.error("DUMP payload version or checksum are wrong");
+        }
+        List<Library> restored = new ArrayList<>();
+        long began = System.nanoTime();
+        try {
+            for (byte[] code : Payload.libraries(payload, Libraries.BYTES_MAX)) {
+                if (System.nanoTime() - began > RESTORE_NANOS_MAX) {
+                    throw Call.error("the libraries take too long to load; load them one by one");
+                }
+                restored.add(Library.of(code, runner.interpreter(), scripts.limits()));
+            }
+        } catch (RdbException wrong) {
+            throw Call.error(String.valueOf(wrong.getMessage()));
+        }
+        return restored;
+    }
+
+    private void change(Call call, Consumer<Reply> answer, Consumer<Map<String, Library>> change) {
+        CompletionStage<?> done = libraries.change(call.arguments().bytesFrom(0), change);
+        Suspension suspension = call.caller().suspend();
+        var _ = done.whenComplete((_, failure) -> {
+            Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+            if (cause != null && !(cause instanceof SynapException)) {
+                LoggerFactory.getLogger(FunctionCommands.class).error("the libraries could not be changed", cause);
+            }
+            SynapException error =
+                    cause instanceof SynapException known ? known : new SynapException(ErrorCode.INTERNAL);
+            suspension.completeFromAnywhere(cause == null ? answer : reply -> reply.error(error));
+        });
+    }
+
+    private void dump(Call call) {
+        call.reply()
+                .bulk(Payload.ofLibraries(libraries.all().values().stream()
+                        .map(library -> library.script().code())
+                        .toList()));
+    }
+
+    private void list(Call call) {
+        boolean withCode = false;
+        Glob pattern = null;
+        int at = 2;
+        while (at < call.count()) {
+            if (!withCode && call.is(at, "WITHCODE")) {
+                withCode = true;
+            } else if (pattern != null || !call.is(at, "LIBRARYNAME")) {
+                throw Call.error("Unknown argument " + CommandTable.cText(call.arguments(), at, NAME_BYTES_MAX));
+            } else if (++at == call.count()) {
+                throw Call.error("library name argument was not given");
+            } else {
+                pattern = new Glob(call.arguments()
+                        .latin1(at, NAME_BYTES_MAX)
+                        .toLowerCase(Locale.ROOT)
+                        .getBytes(StandardCharsets.ISO_8859_1));
+            }
+            at++;
+        }
+        Glob wanted = pattern;
+        List<Library> found = libraries.all().values().stream()
+                .filter(library ->
+                        wanted == null || wanted.matches(library.name().toLowerCase(Locale.ROOT)))
+                .toList();
+        call.reply().array(found.size());
+        for (Library library : found) {
+            describe(call.reply(), library, withCode);
+        }
+    }
+
+    private static void describe(Reply reply, Library library, boolean withCode) {
+        reply.map(withCode ? 4 : 3);
+        reply.field("library_name", library.name());
+        reply.field("engine", "LUA");
+        reply.bulk("functions");
+        reply.array(library.functions().size());
+        for (Library.Function function : library.functions()) {
+            reply.map(3);
+            reply.field("name", function.name());
+            reply.bulk("description");
+            if (function.description() == null) {
+                reply.nullBulk();
+            } else {
+                reply.bulk(function.description().getBytes(StandardCharsets.ISO_8859_1));
+            }
+            reply.bulk("flags");
+            reply.set(function.flags().size());
+            function.flags().forEach(flag -> reply.simple(flag.text()));
+        }
+        if (withCode) {
+            reply.bulk("library_code");
+            reply.bulk(library.script().code());
+        }
+    }
+
+    private void stats(Call call) {
+        Reply reply = call.reply();
+        List<ScriptJob> running = scripts.jobs(true);
+        reply.map(2);
+        reply.bulk("running_script");
+        if (running.isEmpty()) {
+            reply.nullBulk();
+        } else {
+            Invocation oldest = running.getFirst().invocation();
+            // The arguments are data of another client.
+            int shown = call.allowed().rights().allowAll(Domain.ADMIN, Permission.ADMIN)
+                    ? oldest.arguments().count()
+                    : 2;
+            reply.map(3);
+            reply.field("name", oldest.function());
+            reply.bulk("command");
+            reply.array(shown);
+            for (int i = 0; i < shown; i++) {
+                reply.bulk(oldest.arguments().address(i), oldest.arguments().length(i));
+            }
+            reply.field("duration_ms", running.getFirst().millis());
+        }
+        Collection<Library> all = libraries.all().values();
+        reply.bulk("engines");
+        reply.map(1);
+        reply.bulk("LUA");
+        reply.map(2);
+        reply.field("libraries_count", all.size());
+        reply.field(
+                "functions_count",
+                all.stream().mapToInt(library -> library.functions().size()).sum());
+    }
+}

@@ -1,0 +1,157 @@
+package io.synap.server.resp;
+
+import io.synap.protocol.Slots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.Memory;
+import io.synap.server.command.CommandFlag;
+import io.synap.server.command.CommandSpec;
+import io.synap.server.command.Family;
+import io.synap.server.node.Access;
+import io.synap.server.script.Control;
+import io.synap.server.script.Interpreter;
+import io.synap.server.script.Invocation;
+import io.synap.server.script.Output;
+import io.synap.server.script.Script;
+import io.synap.server.script.ScriptFlag;
+import io.synap.server.script.ScriptLimits;
+import java.nio.charset.StandardCharsets;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** Runs scripts and functions on one event loop, and passes long ones to a {@link ScriptJob}. Confined to that loop. */
+final class ScriptRunner {
+    private static final int LEAVE_MILLIS = 10;
+
+    private final Scripts scripts;
+    private final RandomGenerator random;
+    private @Nullable Interpreter interpreter;
+    private @Nullable ScriptCalls spare;
+
+    ScriptRunner(Scripts scripts, RandomGenerator random) {
+        this.random = random;
+        this.scripts = scripts;
+    }
+
+    static boolean mayWrite(Command command) {
+        CommandSpec spec = command.spec();
+        return spec.family() == Family.SCRIPT && spec.keys().any() && !spec.has(CommandFlag.READONLY);
+    }
+
+    Interpreter interpreter() {
+        if (interpreter == null) {
+            interpreter = new Interpreter();
+        }
+        return interpreter;
+    }
+
+    /** The number of keys of EVAL or FCALL. */
+    static int keys(Call call, long count) {
+        if (count > call.count() - Invocation.FIRST_KEY) {
+            throw Call.error("Number of keys can't be greater than number of args");
+        }
+        if (count < 0) {
+            throw Call.error("Number of keys can't be negative");
+        }
+        return (int) count;
+    }
+
+    /**
+     * @param function empty for a script
+     * @param flags null for a script without a shebang
+     * @param isReadCommand whether the command is one of the forms that end with _RO
+     */
+    void run(
+            Call call,
+            Script script,
+            String function,
+            @Nullable Set<ScriptFlag> flags,
+            int keys,
+            boolean isReadCommand) {
+        long shards = 0;
+        for (int i = Invocation.FIRST_KEY; i < Invocation.FIRST_KEY + keys; i++) {
+            shards |= 1L << Slots.shardOfSlot(Slots.slotOf(call.key(i), call.length(i)));
+        }
+        boolean readsOnly = isReadCommand || (flags != null && flags.contains(ScriptFlag.NO_WRITES));
+        if (flags != null) {
+            checkFlags(call, flags, isReadCommand);
+        }
+        if (!readsOnly && !call.hasLogSpace(CommandDispatcher.logBytes(call.arguments()))) {
+            return;
+        }
+        Invocation invocation = new Invocation(
+                script, function, call.arguments(), keys, call.reply().isResp3(), random.nextLong());
+        Access access = call.access();
+        boolean mayLeave = !access.isInUnit();
+        ScriptCalls calls = spare == null ? new ScriptCalls(call.loop()) : spare;
+        spare = calls;
+        calls.begin(call.caller(), readsOnly, mayLeave ? interpreter().control() : null);
+        access.begin(shards, true);
+        try {
+            if (!runHere(invocation, calls, mayLeave ? LEAVE_MILLIS : Control.NEVER)
+                    && leave(call, invocation, calls, shards)) {
+                return;
+            }
+        } finally {
+            // The unit has ended or belongs to a job if the script has left.
+            if (access.isInUnit()) {
+                access.commit();
+            }
+        }
+        reply(call.reply(), interpreter().result());
+    }
+
+    private static void checkFlags(Call call, Set<ScriptFlag> flags, boolean isReadCommand) {
+        if (flags.contains(ScriptFlag.NO_CLUSTER) && call.loop().node().leadership() != null) {
+            throw Call.error("Can not run script on cluster, 'no-cluster' flag is set.");
+        }
+        if (flags.contains(ScriptFlag.NO_WRITES)) {
+            return;
+        }
+        if (isReadCommand) {
+            throw Call.error("Can not execute a script with write flag using *_ro command.");
+        }
+        call.access().ensureServing();
+        if (!flags.contains(ScriptFlag.ALLOW_OOM)) {
+            call.access().admitEntry(1, 0, 0);
+        }
+    }
+
+    private boolean runHere(Invocation invocation, ScriptCalls calls, int leaveMillis) {
+        ScriptLimits limits = scripts.limits();
+        return interpreter()
+                .run(invocation, calls, leaveMillis, Math.min(limits.loopMillisMax(), limits.millisMax()), limits);
+    }
+
+    /** Starts a stopped script again. Returns false if it has run on the event loop, because no worker is free. */
+    private boolean leave(Call call, Invocation invocation, ScriptCalls calls, long shards) {
+        calls.restart(true);
+        if (!calls.hasWritten()) {
+            call.access().commit();
+        }
+        if (scripts.start(
+                !calls.hasWritten(),
+                call.arguments().bytesFrom(0),
+                () -> new ScriptJob(call.loop(), invocation, calls, shards, scripts.limits()))) {
+            spare = null;
+            return true;
+        }
+        if (!calls.hasWritten()) {
+            throw new SynapException(ErrorCode.OVERLOADED, "too many long scripts are running; retry later");
+        }
+        calls.restart(false);
+        var _ = runHere(invocation, calls, Control.NEVER);
+        return false;
+    }
+
+    static void reply(Reply reply, Output result) {
+        if (Memory.getByte(result.address()) == '-') {
+            reply.error(
+                    new String(Memory.toArray(result.address() + 1, result.length() - 3), StandardCharsets.ISO_8859_1));
+        } else {
+            reply.raw(result.address(), result.length());
+        }
+        result.clear();
+    }
+}

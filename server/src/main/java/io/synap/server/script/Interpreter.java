@@ -1,0 +1,322 @@
+package io.synap.server.script;
+
+import io.synap.protocol.resp.RespArguments;
+import java.lang.invoke.MethodHandles;
+import java.lang.ref.Cleaner;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Runs scripts in a state of Lua, which it creates at first use. Confined to one thread at a time, except {@link #control}. */
+public final class Interpreter {
+    private static final Cleaner CLEANER = Cleaner.create();
+    private static final int LOAD_MILLIS_MAX = 2000;
+
+    /** A state with more compiled code is replaced. */
+    private static final int COMPILED_MAX = 2000;
+
+    private static final long KEPT_BYTES_MAX = 16L << 20;
+
+    // The bottom of the stack, as the sandbox returns it.
+    private static final int HANDLER = 1;
+    private static final int GLOBALS = 2;
+    private static final int COMPILE = 3;
+    private static final int LOAD_LIBRARY = 4;
+    private static final int COMPILED = 5;
+
+    private final Control control = new Control();
+    private final Output result = new Output();
+    private final Map<String, Integer> compiled = new HashMap<>();
+    private @Nullable Parts parts;
+    private long compiledBytes;
+    private @Nullable Throwable fault;
+
+    /** What belongs to one state. */
+    private record Parts(long state, int slot, Frame frame, Sandbox sandbox, Cleaner.Cleanable cleanable) {}
+
+    /** Linked when the first script runs. */
+    private static final class Callbacks {
+        static final long BUILTIN = NativeLua.callback(MethodHandles.lookup(), "builtin", "(J)I");
+        static final long ALLOCATE = NativeLua.callback(MethodHandles.lookup(), "allocate", "(JJJJ)J");
+
+        @SuppressWarnings("unused") // Lua calls it.
+        private static int builtin(long state) {
+            int code = (int) Lua.toNumber(state, Lua.FIRST_UPVALUE);
+            return Watchdog.running(code >> 8).invoke(state, code & 0xff);
+        }
+
+        @SuppressWarnings("unused") // Lua calls it.
+        private static long allocate(long slot, long block, long oldSize, long size) {
+            return Watchdog.running((int) slot).control.allocate(block, oldSize, size);
+        }
+    }
+
+    static long allocator() {
+        return Callbacks.ALLOCATE;
+    }
+
+    public Control control() {
+        return control;
+    }
+
+    /** The reply of the last script in the Redis protocol; it can be an error. */
+    public Output result() {
+        return result;
+    }
+
+    /** @throws SynapException if it is not valid Lua */
+    public void compile(Script script, ScriptLimits limits) {
+        var _ = load(script, false, limits);
+    }
+
+    /**
+     * Runs the code of a library, and returns the functions that it registers.
+     *
+     * @throws SynapException if that fails
+     */
+    List<Library.Function> register(Script library, ScriptLimits limits) {
+        List<Library.Function> registered = open(library, limits).sandbox().registered();
+        registered.clear();
+        var _ = load(library, true, limits);
+        return List.copyOf(registered);
+    }
+
+    private int load(Script script, boolean isLibrary, ScriptLimits limits) {
+        Parts own = open(script, limits);
+        Frame frame = own.frame();
+        begin(own, Control.NEVER, LOAD_MILLIS_MAX, limits);
+        String error = "";
+        int index = compiled.size() + 1;
+        try {
+            control.guard();
+            Lua.pushValue(own.state(), isLibrary ? LOAD_LIBRARY : COMPILE);
+            frame.push(
+                    frame.out.clear().put(script.code()).address() + script.start(),
+                    script.code().length - script.start());
+            if (!call(own, 1)) {
+                error = "Error registering functions: " + own.sandbox().error();
+            } else if (frame.type(-1) == Lua.STRING) {
+                error = frame.text(-1);
+            } else if (control.reason() == null) {
+                // The same code can be loaded again, and then keeps its place.
+                index = compiled.getOrDefault(script.digest(), index);
+                Lua.setAt(own.state(), COMPILED, index);
+                compiled.put(script.digest(), index);
+                compiledBytes += script.code().length;
+            }
+        } finally {
+            end(own, limits);
+        }
+        if (control.reason() != null) {
+            error = control.reason() == Stop.MEMORY
+                    ? memoryError(limits)
+                    : isLibrary
+                            ? "Error registering functions: ERR FUNCTION LOAD timeout"
+                            : "the script takes too long to compile";
+        }
+        if (!error.isEmpty()) {
+            throw Script.error(error);
+        }
+        return index;
+    }
+
+    /**
+     * Runs a script or function; see {@link #result}.
+     *
+     * @param leaveMillis the time after which it is stopped with {@link Stop#LEAVE}, or {@link Control#NEVER}
+     * @return false if there is no result, because it was stopped with LEAVE
+     * @throws SynapException if it cannot be compiled
+     */
+    public boolean run(Invocation call, Host host, int leaveMillis, int millisMax, ScriptLimits limits) {
+        Integer known = compiled.get(call.script().digest());
+        int index = known != null ? known : load(call.script(), !call.function().isEmpty(), limits);
+        Parts own = Objects.requireNonNull(parts);
+        own.sandbox().begin(host, call.seed());
+        begin(own, leaveMillis, millisMax, limits);
+        try {
+            if (call.script().joinsMuch()) {
+                control.guard();
+            }
+            result.clear();
+            if (call(own, pushCall(own.frame(), call, index))) {
+                own.sandbox().writeResult(result, call.resp3());
+            } else {
+                String place = own.sandbox().errorPlace();
+                fail(own.sandbox().error() + " script: " + call.name()
+                        + (place.isEmpty() ? "." : ", on @" + place + "."));
+            }
+        } catch (LuaError | Output.Full stopped) {
+            control.stop(Stop.MEMORY);
+        } finally {
+            end(own, limits);
+        }
+        Stop reason = control.reason();
+        if (reason != null && reason != Stop.LEAVE) {
+            fail("ERR " + explain(reason, millisMax, limits) + " script: " + call.name() + ".");
+        }
+        return reason != Stop.LEAVE;
+    }
+
+    private static String explain(Stop reason, int millisMax, ScriptLimits limits) {
+        return switch (reason) {
+            case TIME ->
+                "Script exceeded the time limit of " + millisMax + " ms (scripts."
+                        + (millisMax == limits.millisMax() ? "" : "loop_") + "time_millis_max)";
+            case MEMORY -> memoryError(limits);
+            case KILL -> "Script killed by user with SCRIPT KILL...";
+            case SHUTDOWN, LEAVE, FAULT -> "Script killed because the server stops";
+        };
+    }
+
+    private static String memoryError(ScriptLimits limits) {
+        return "Script exceeded the memory limit of " + limits.bytesMax() + " bytes (scripts.memory_bytes_max)";
+    }
+
+    private void fail(String line) {
+        ResultWriter.line(result.clear(), '-', line);
+    }
+
+    /** Pushes the function, and returns the number of arguments that follow it. */
+    private static int pushCall(Frame frame, Invocation call, int index) {
+        int firstValue = Invocation.FIRST_KEY + call.keys();
+        Lua.getAt(frame.state, COMPILED, index);
+        if (call.function().isEmpty()) {
+            frame.push(Word.KEYS);
+            pushList(frame, call.arguments(), Invocation.FIRST_KEY, firstValue);
+            Lua.set(frame.state, GLOBALS);
+            frame.push(Word.ARGV);
+            pushList(frame, call.arguments(), firstValue, call.arguments().count());
+            Lua.set(frame.state, GLOBALS);
+            return 0;
+        }
+        frame.push(call.function());
+        Lua.get(frame.state, -2);
+        pushList(frame, call.arguments(), Invocation.FIRST_KEY, firstValue);
+        pushList(frame, call.arguments(), firstValue, call.arguments().count());
+        return 2;
+    }
+
+    private static void pushList(Frame frame, RespArguments arguments, int from, int to) {
+        Lua.pushTable(frame.state, to - from, 0);
+        for (int i = from; i < to; i++) {
+            frame.check();
+            frame.push(arguments.address(i), arguments.length(i));
+            Lua.setAt(frame.state, -2, i - from + 1);
+        }
+    }
+
+    private boolean call(Parts own, int arguments) {
+        control.mayRefuse = true;
+        int status = Lua.protectedCall(own.state(), arguments, 1, HANDLER);
+        control.mayRefuse = false;
+        own.frame().state = own.state();
+        return status == 0;
+    }
+
+    /** Executes a function that a script has called. No exception may leave it. */
+    private int invoke(long state, int builtin) {
+        Parts own = Objects.requireNonNull(parts);
+        Frame frame = own.frame();
+        control.mayRefuse = false;
+        frame.state = state;
+        try {
+            return control.reason() == null ? callOrRaise(own, builtin) : 0;
+        } catch (Output.Full | OutOfMemoryError full) {
+            control.stop(Stop.MEMORY);
+        } catch (Throwable failed) { // end() throws it
+            fault = failed;
+            control.stop(Stop.FAULT);
+        } finally {
+            control.mayRefuse = true;
+        }
+        return 0;
+    }
+
+    private int callOrRaise(Parts own, int builtin) {
+        Frame frame = own.frame();
+        try {
+            return own.sandbox().call(builtin);
+        } catch (LuaError error) {
+            Lua.setTop(frame.state, 0);
+            if (error.isReply()) {
+                frame.pushError(error.text());
+            } else {
+                String place = frame.caller();
+                frame.push(place.isEmpty() ? error.text() : place + ": " + error.text());
+            }
+            control.raise(frame.state);
+            return 1;
+        }
+    }
+
+    private void begin(Parts own, int leaveMillis, int millisMax, ScriptLimits limits) {
+        result.limit(limits.bytesMax());
+        own.frame().out.limit(limits.bytesMax());
+        control.begin(leaveMillis, millisMax, limits.bytesMax());
+        Watchdog.begin(own.slot(), this);
+    }
+
+    private void end(Parts own, ScriptLimits limits) {
+        boolean mayBeLarge = control.end();
+        Watchdog.end(own.slot());
+        Lua.setTop(own.state(), COMPILED);
+        if (mayBeLarge && control.reason() != null && (control.hasRefused() || control.reason() == Stop.MEMORY)) {
+            close();
+        } else if (mayBeLarge && control.usedBytes() > Math.min(KEPT_BYTES_MAX, limits.bytesMax() / 2)) {
+            // The garbage of one script must not count for the next.
+            for (Word each : List.of(Word.KEYS, Word.ARGV)) {
+                own.frame().push(each);
+                own.frame().pushNil();
+                Lua.set(own.state(), GLOBALS);
+            }
+            Lua.collect(own.state(), 2, 0);
+        }
+        own.frame().out.clear();
+        Throwable failed = fault;
+        fault = null;
+        if (failed != null) {
+            throw failed instanceof RuntimeException known ? known : new IllegalStateException(failed);
+        }
+    }
+
+    /** The state, with room for a further script. */
+    private Parts open(Script next, ScriptLimits limits) {
+        if (parts != null
+                && (compiled.size() >= COMPILED_MAX
+                        || compiledBytes + next.code().length > limits.bytesMax() / 16
+                        || control.usedBytes() > limits.bytesMax() / 2)) {
+            close();
+        }
+        if (parts == null) {
+            var _ = NativeLua.library();
+            int slot = Watchdog.takeSlot();
+            long state = Lua.newState();
+            Frame frame = new Frame(control);
+            frame.state = state;
+            control.attach(state, slot);
+            Sandbox sandbox = new Sandbox(frame, control);
+            sandbox.install(Callbacks.BUILTIN, slot << 8, COMPILED);
+            parts = new Parts(state, slot, frame, sandbox, CLEANER.register(this, closing(state, slot)));
+        }
+        return parts;
+    }
+
+    private static Runnable closing(long state, int slot) {
+        return () -> {
+            Lua.close(state);
+            Watchdog.freeSlot(slot);
+        };
+    }
+
+    /** Frees the state. The next script gets another. */
+    public void close() {
+        if (parts != null) {
+            parts.cleanable().clean();
+        }
+        parts = null;
+        compiled.clear();
+        compiledBytes = 0;
+    }
+}

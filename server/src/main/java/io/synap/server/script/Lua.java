@@ -1,0 +1,331 @@
+package io.synap.server.script;
+
+import java.lang.invoke.MethodHandle;
+
+/**
+ * The C API of Lua 5.1. Stateless; the first use loads the library.
+ *
+ * <p>Lua raises errors with longjmp, which must never cross a Java frame. So this class has only functions that run no metamethod, or
+ * that are protected. The callers pass no nil or NaN as a key, and {@link Interpreter} refuses no memory while Java calls Lua.
+ */
+final class Lua {
+    static final int NONE = -1;
+    static final int NIL = 0;
+    static final int BOOLEAN = 1;
+    static final int POINTER = 2;
+    static final int NUMBER = 3;
+    static final int STRING = 4;
+    static final int TABLE = 5;
+
+    static final int REGISTRY = -10_000;
+    static final int FIRST_UPVALUE = -10_003;
+
+    private static final MethodHandle NEW_STATE = NativeLua.function("luaL_newstate", "()J");
+    private static final MethodHandle CLOSE = NativeLua.function("lua_close", "(J)V");
+    private static final MethodHandle PROTECTED_OPEN = NativeLua.function("lua_cpcall", "(JJJ)I");
+    private static final MethodHandle LOAD = NativeLua.function("luaL_loadbuffer", "(JJJJ)I");
+    private static final MethodHandle PROTECTED_CALL = NativeLua.function("lua_pcall", "(JIII)I");
+    private static final MethodHandle COLLECT = NativeLua.function("lua_gc", "(JII)I");
+    private static final MethodHandle ALLOCATOR = NativeLua.leaf("lua_getallocf", "(JJ)J");
+    private static final MethodHandle SET_ALLOCATOR = NativeLua.leaf("lua_setallocf", "(JJJ)V");
+    private static final MethodHandle SET_HOOK = NativeLua.leaf("lua_sethook", "(JJII)I");
+    private static final MethodHandle FIND_FRAME = NativeLua.leaf("lua_getstack", "(JIJ)I");
+    private static final MethodHandle DESCRIBE_FRAME = NativeLua.function("lua_getinfo", "(JJJ)I");
+    private static final MethodHandle RESERVE = NativeLua.function("lua_checkstack", "(JI)I");
+    private static final MethodHandle TOP = NativeLua.leaf("lua_gettop", "(J)I");
+    private static final MethodHandle SET_TOP = NativeLua.leaf("lua_settop", "(JI)V");
+    private static final MethodHandle TYPE = NativeLua.leaf("lua_type", "(JI)I");
+    private static final MethodHandle IS_NUMBER = NativeLua.leaf("lua_isnumber", "(JI)I");
+    private static final MethodHandle TO_NUMBER = NativeLua.leaf("lua_tonumber", "(JI)D");
+    private static final MethodHandle TO_BOOLEAN = NativeLua.leaf("lua_toboolean", "(JI)I");
+    private static final MethodHandle TO_TEXT = NativeLua.function("lua_tolstring", "(JIJ)J");
+    private static final MethodHandle TO_THREAD = NativeLua.leaf("lua_tothread", "(JI)J");
+    private static final MethodHandle PUSH_NIL = NativeLua.leaf("lua_pushnil", "(J)V");
+    private static final MethodHandle PUSH_BOOLEAN = NativeLua.leaf("lua_pushboolean", "(JI)V");
+    private static final MethodHandle PUSH_NUMBER = NativeLua.leaf("lua_pushnumber", "(JD)V");
+    private static final MethodHandle PUSH_VALUE = NativeLua.leaf("lua_pushvalue", "(JI)V");
+    private static final MethodHandle PUSH_POINTER = NativeLua.leaf("lua_pushlightuserdata", "(JJ)V");
+    private static final MethodHandle PUSH_TEXT = NativeLua.function("lua_pushlstring", "(JJJ)V");
+    private static final MethodHandle PUSH_FUNCTION = NativeLua.function("lua_pushcclosure", "(JJI)V");
+    private static final MethodHandle PUSH_TABLE = NativeLua.function("lua_createtable", "(JII)V");
+    private static final MethodHandle GET = NativeLua.leaf("lua_rawget", "(JI)V");
+    private static final MethodHandle GET_AT = NativeLua.leaf("lua_rawgeti", "(JII)V");
+    private static final MethodHandle SET = NativeLua.function("lua_rawset", "(JI)V");
+    private static final MethodHandle SET_AT = NativeLua.function("lua_rawseti", "(JII)V");
+    private static final MethodHandle NEXT = NativeLua.leaf("lua_next", "(JI)I");
+    private static final MethodHandle ALLOCATE = NativeLua.pointer("(JJJJJ)J");
+
+    private Lua() {}
+
+    static long newState() {
+        try {
+            return (long) NEW_STATE.invokeExact();
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void close(long state) {
+        try {
+            CLOSE.invokeExact(state);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int protectedOpen(long state, long function, long data) {
+        try {
+            return (int) PROTECTED_OPEN.invokeExact(state, function, data);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int load(long state, long code, long length, long name) {
+        try {
+            return (int) LOAD.invokeExact(state, code, length, name);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int protectedCall(long state, int arguments, int results, int handler) {
+        try {
+            return (int) PROTECTED_CALL.invokeExact(state, arguments, results, handler);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int collect(long state, int what, int data) {
+        try {
+            return (int) COLLECT.invokeExact(state, what, data);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static long allocator(long state, long data) {
+        try {
+            return (long) ALLOCATOR.invokeExact(state, data);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void setAllocator(long state, long function, long data) {
+        try {
+            SET_ALLOCATOR.invokeExact(state, function, data);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int setHook(long state, long function, int mask, int count) {
+        try {
+            return (int) SET_HOOK.invokeExact(state, function, mask, count);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int findFrame(long state, int level, long debug) {
+        try {
+            return (int) FIND_FRAME.invokeExact(state, level, debug);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int describeFrame(long state, long what, long debug) {
+        try {
+            return (int) DESCRIBE_FRAME.invokeExact(state, what, debug);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int reserve(long state, int slots) {
+        try {
+            return (int) RESERVE.invokeExact(state, slots);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int top(long state) {
+        try {
+            return (int) TOP.invokeExact(state);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void setTop(long state, int index) {
+        try {
+            SET_TOP.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int type(long state, int index) {
+        try {
+            return (int) TYPE.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int isNumber(long state, int index) {
+        try {
+            return (int) IS_NUMBER.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static double toNumber(long state, int index) {
+        try {
+            return (double) TO_NUMBER.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int toBoolean(long state, int index) {
+        try {
+            return (int) TO_BOOLEAN.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static long toText(long state, int index, long length) {
+        try {
+            return (long) TO_TEXT.invokeExact(state, index, length);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static long toThread(long state, int index) {
+        try {
+            return (long) TO_THREAD.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushNil(long state) {
+        try {
+            PUSH_NIL.invokeExact(state);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushBoolean(long state, int value) {
+        try {
+            PUSH_BOOLEAN.invokeExact(state, value);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushNumber(long state, double value) {
+        try {
+            PUSH_NUMBER.invokeExact(state, value);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushValue(long state, int index) {
+        try {
+            PUSH_VALUE.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushPointer(long state, long pointer) {
+        try {
+            PUSH_POINTER.invokeExact(state, pointer);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushText(long state, long address, long length) {
+        try {
+            PUSH_TEXT.invokeExact(state, address, length);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushFunction(long state, long function, int upvalues) {
+        try {
+            PUSH_FUNCTION.invokeExact(state, function, upvalues);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushTable(long state, int elements, int fields) {
+        try {
+            PUSH_TABLE.invokeExact(state, elements, fields);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void get(long state, int table) {
+        try {
+            GET.invokeExact(state, table);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void getAt(long state, int table, int position) {
+        try {
+            GET_AT.invokeExact(state, table, position);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void set(long state, int table) {
+        try {
+            SET.invokeExact(state, table);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void setAt(long state, int table, int position) {
+        try {
+            SET_AT.invokeExact(state, table, position);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int next(long state, int table) {
+        try {
+            return (int) NEXT.invokeExact(state, table);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static long allocate(long function, long data, long block, long oldSize, long size) {
+        try {
+            return (long) ALLOCATE.invokeExact(function, data, block, oldSize, size);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+}

@@ -1,0 +1,207 @@
+package io.synap.server.resp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.synap.server.script.ScriptLimits;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** No script can harm the server or another script. */
+class ScriptLimitsTest {
+    private static final RespTestServer SERVER = RespTestServer.onOneLoop();
+    private static final int LONG_MILLIS = 60_000;
+    private static final long BYTES = 8L << 20;
+
+    /** Its shard is not that of the other key. */
+    private static final String KEY = "a";
+
+    private static final String OTHER_KEY = "b";
+
+    private final RawConnection client = new RawConnection(SERVER.port());
+    private final RawConnection other = new RawConnection(SERVER.port());
+
+    ScriptLimitsTest() throws IOException {}
+
+    @BeforeEach
+    void reset() throws IOException {
+        SERVER.server().change(new ScriptLimits(LONG_MILLIS, LONG_MILLIS, BYTES));
+        client.call("FLUSHALL");
+    }
+
+    @AfterEach
+    void nextScriptRuns() throws IOException {
+        SERVER.server().change(ScriptLimits.DEFAULTS);
+        try (client;
+                other) {
+            assertThat(eval("return redis.call('set', 'healthy', ('x'):rep(2))"))
+                    .isEqualTo("+OK\r\n");
+        }
+    }
+
+    @AfterAll
+    static void stop() {
+        SERVER.close();
+    }
+
+    private String eval(String script) throws IOException {
+        return client.call("EVAL", script, "1", KEY);
+    }
+
+    private void start(String... command) throws IOException {
+        client.send(RawConnection.encode(List.of(command)));
+    }
+
+    private void awaitReply(String prefix, String... command) {
+        await().pollInterval(Duration.ofMillis(5))
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> other.call(command).startsWith(prefix));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "while true do end",
+                "while true do pcall(function() while true do end end) end",
+                "local function f() while true do end end while true do xpcall(f, f) end",
+                "coroutine.wrap(function() while true do coroutine.resume(coroutine.create(function() while true do"
+                        + " end end)) end end)()",
+                "local function f() return f() end f()",
+                "while true do redis.pcall('get', KEYS[1]) pcall(redis.call, 'nope') end",
+                "string.find(('a'):rep(40), ('a*'):rep(40) .. 'b')",
+                "local s, t = ('a'):rep(1e6), {} for i = 1, 5e4 do t[i] = s end table.sort(t)"
+            })
+    void endlessScriptEndsAtTheTimeLimit(String script) throws IOException {
+        client.call("SCRIPT", "LOAD", script);
+        SERVER.server().change(new ScriptLimits(30, LONG_MILLIS, BYTES));
+        assertThat(eval(script)).startsWith("-ERR Script exceeded the time limit of 30 ms (scripts.time_millis_max)");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "local t = {} while true do t[#t + 1] = {} end",
+                "local s = 'x' while true do s = s .. s end",
+                "local s = 'x' while true do pcall(function() s = s .. s .. s .. s .. s .. s .. s .. s .. s .. s .. s"
+                        + " end) end",
+                "return string.rep('abc', 2^40)",
+                "local t = {} while true do t[#t + 1] = coroutine.wrap(function() coroutine.yield(('x'):rep(2000) .."
+                        + " #t) end) t[#t]() end",
+                "local t = {('x'):rep(1000)} for i = 1, 60 do t = {t, t} end return t",
+                "local t = {('x'):rep(1000)} for i = 1, 60 do t = {t, t} end return cjson.encode(t)",
+                "local t = {('x'):rep(1000)} for i = 1, 14 do t = {t, t, t, t} end return cmsgpack.pack(t)"
+            })
+    void growingScriptEndsAtTheMemoryLimitAndKeepsItsWrite(String script) throws IOException {
+        assertThat(eval("redis.call('incr', KEYS[1]) " + script)).startsWith("-ERR Script exceeded the memory limit");
+        assertThat(client.call("GET", KEY)).isEqualTo("$1\r\n1\r\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "local function f() return 1 + f() end return f()",
+                "local function f() local _, e = pcall(f) error(e, 0) end f()",
+                "local function f() coroutine.wrap(f)() end f()",
+                "local function f() string.gsub('a', 'a', f) end f()",
+                "local function f() table.sort({1, 2}, f) end f()",
+                "local t = {} t[1] = t return t",
+                "return loadstring(('('):rep(1e5))()",
+                "return string.find(('a'):rep(3e4), ('a?'):rep(3e4))",
+                "return cmsgpack.unpack(('\\145'):rep(1e5))",
+                "return cmsgpack.unpack('\\129\\192\\1')",
+                "return unpack({}, 0, 2^31 - 1)",
+                "table.insert({}, -2^31, 1)",
+                "return cjson.decode(('['):rep(2000))",
+                "local t = {} t[1] = t local function f(n) return n == 0 and cjson.encode(t) or assert(select(2,"
+                        + " assert(pcall(f, n - 1)))) end f(190)",
+                "return os.time()",
+                "return io",
+                "return debug",
+                "return package",
+                "return newproxy(true)",
+                "return getfenv(0)",
+                "return string.dump(function() end)",
+                "return assert(loadstring('\\27Lua'))",
+                "rawset(_G, 'x', 1)",
+                "table.insert(redis, 1)",
+                "getmetatable('').__index.len = nil",
+                "getmetatable('').__index = nil",
+                "select(2, pairs(redis)).call = nil"
+            })
+    void recursionAndForbiddenThingsAreErrors(String script) throws IOException {
+        assertThat(eval(script)).contains("-ERR ").doesNotContain("internal");
+    }
+
+    @Test
+    void settingsOfOneScriptDoNotReachTheNext() throws IOException {
+        assertThat(eval("cjson.encode_number_precision(2) return cjson.encode(1.234)"))
+                .contains("1.2\r");
+        assertThat(eval("return cjson.encode(1.234)")).contains("1.234");
+    }
+
+    @Test
+    void othersAreServedDuringALongScriptAndCanKillIt() throws IOException {
+        start("EVAL", "while true do end", "1", KEY);
+        assertThat(other.call("SET", OTHER_KEY, "1")).isEqualTo("+OK\r\n");
+        awaitReply("+OK", "SCRIPT", "KILL");
+        assertThat(client.reply()).startsWith("-ERR Script killed by user with SCRIPT KILL");
+    }
+
+    @Test
+    void longScriptThatHasWrittenLeavesTheLoopAndWritesOnce() throws IOException {
+        start(
+                "EVAL",
+                "redis.call('incr', KEYS[1]) while redis.call('pubsub', 'numsub', 'go')[2] == 0 do for i = 1, 1e4 do"
+                        + " end end return redis.call('incr', KEYS[1])",
+                "1",
+                KEY);
+        awaitReply("-UNKILLABLE", "SCRIPT", "KILL");
+        assertThat(other.call("SET", OTHER_KEY, "1")).isEqualTo("+OK\r\n");
+        try (RawConnection reader = new RawConnection(SERVER.port())) {
+            reader.send(RawConnection.encode(List.of("GET", KEY)));
+            other.call("SUBSCRIBE", "go");
+            assertThat(client.reply()).isEqualTo(":2\r\n");
+            assertThat(reader.reply()).isEqualTo("$1\r\n2\r\n");
+        }
+    }
+
+    @Test
+    void scriptInATransactionHasTheLimitOfTheLoop() throws IOException {
+        SERVER.server().change(new ScriptLimits(LONG_MILLIS, 200, BYTES));
+        client.call("MULTI");
+        eval("redis.call('incr', KEYS[1]) while true do end");
+        client.call("GET", KEY);
+        assertThat(client.call("EXEC")).contains("scripts.loop_time_millis_max").endsWith("$1\r\n1\r\n");
+    }
+
+    @Test
+    void longFunctionIsShownAndKilled() throws IOException {
+        client.call(
+                "FUNCTION",
+                "LOAD",
+                "#!lua name=l\n--" + "x".repeat(100_000)
+                        + "\nredis.register_function('spin', function() while true do end end)");
+        start("FCALL", "spin", "0");
+        awaitReply("*4\r\n$14\r\nrunning_script\r\n*6\r\n$4\r\nname\r\n$4\r\nspin", "FUNCTION", "STATS");
+        assertThat(other.call("FUNCTION", "KILL")).isEqualTo("+OK\r\n");
+        assertThat(client.reply()).startsWith("-ERR Script killed by user");
+    }
+
+    @Test
+    void fullCacheDropsEvaluatedScriptsBeforeLoadedOnes() throws IOException {
+        String loaded = client.call("SCRIPT", "LOAD", "return 'kept'").substring(5, 45);
+        String first = eval("return redis.sha1hex('return 0')").substring(5, 45);
+        eval("return 0");
+        for (int i = 0; i < 9; i++) {
+            eval("--" + "x".repeat(1_000_000) + i);
+        }
+        assertThat(client.call("SCRIPT", "EXISTS", loaded, first)).isEqualTo("*2\r\n:1\r\n:0\r\n");
+    }
+}
