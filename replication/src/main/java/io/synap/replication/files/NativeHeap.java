@@ -12,6 +12,8 @@ import java.lang.invoke.MethodHandle;
 public final class NativeHeap {
     private static final MethodHandle CALLOC =
             link("calloc", FunctionDescriptor.of(ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG));
+    private static final MethodHandle REALLOC =
+            link("realloc", FunctionDescriptor.of(ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG));
     private static final MethodHandle FREE = link("free", FunctionDescriptor.ofVoid(ValueLayout.JAVA_LONG));
 
     private NativeHeap() {}
@@ -24,6 +26,21 @@ public final class NativeHeap {
         } catch (Throwable e) {
             throw new AssertionError(e);
         }
+        return checked(address, bytes);
+    }
+
+    /** Changes the size of a block, or makes one for the address 0. A large block is not copied. Added bytes are not zeroed. */
+    public static long resize(long block, long bytes) {
+        long address;
+        try {
+            address = (long) REALLOC.invokeExact(block, bytes);
+        } catch (Throwable e) {
+            throw new AssertionError(e);
+        }
+        return checked(address, bytes);
+    }
+
+    private static long checked(long address, long bytes) {
         if (address == 0) {
             throw new OutOfMemoryError("no native memory left for " + bytes + " bytes");
         }

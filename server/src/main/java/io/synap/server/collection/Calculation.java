@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * A command that reads whole collections, in steps and from retained versions; {@link Request#run} executes it. Confined to one event loop.
  *
  * <p>It is atomic. One that only reads sees all its sources as they were at its start. One that writes does so in a unit, if its sources
- * are unchanged; if they are not, it calculates again in that unit.
+ * are unchanged; if they are not, it calculates again in that unit, unless that {@link #takesTooLong}.
  */
 public abstract class Calculation implements Steps {
     private static final int SOURCES_MAX = 10_000;
@@ -27,6 +27,7 @@ public abstract class Calculation implements Steps {
     private final int destination;
     private final List<Items> sources = new ArrayList<>();
     private long @Nullable [] versions;
+    private long destinationVersion;
 
     /**
      * The sources are the keys between two arguments, inclusive.
@@ -58,6 +59,14 @@ public abstract class Calculation implements Steps {
     /** Writes the reply, and in a unit the destination. */
     protected abstract void finish(Request request);
 
+    /**
+     * Whether calculating again would hold the locks for too long. Then the result of the sources as they were at the start is written,
+     * provided that the destination is unchanged.
+     */
+    protected boolean takesTooLong() {
+        return false;
+    }
+
     @Override
     public final boolean step(Request request) {
         if (versions == null) {
@@ -81,8 +90,10 @@ public abstract class Calculation implements Steps {
         request.access().begin(written | CollectionKeys.shards(request, firstKey, lastKey));
         try {
             long[] present = versions(request);
-            boolean done = Arrays.equals(versions, present);
+            boolean done = Arrays.equals(versions, present)
+                    || (last && takesTooLong() && version(request, destination) == destinationVersion);
             if (!done) {
+                destinationVersion = destination == 0 ? 0 : version(request, destination);
                 versions = present;
                 retain(request);
                 do {
@@ -101,10 +112,14 @@ public abstract class Calculation implements Steps {
     private long[] versions(Request request) {
         long[] all = new long[lastKey - firstKey + 1];
         for (int key = firstKey; key <= lastKey; key++) {
-            long entry = request.access().findLocked(request.address(key), request.length(key));
-            all[key - firstKey] = entry == 0 ? 0 : Entry.version(entry);
+            all[key - firstKey] = version(request, key);
         }
         return all;
+    }
+
+    private static long version(Request request, int key) {
+        long entry = request.access().findLocked(request.address(key), request.length(key));
+        return entry == 0 ? 0 : Entry.version(entry);
     }
 
     private void retain(Request request) {

@@ -43,10 +43,8 @@ public final class Members implements AutoCloseable {
         long needed = end + Integer.BYTES + length;
         if (needed > capacity) {
             long grown = Math.max(needed, capacity + capacity / 2 + BYTES_MIN);
-            long larger = allocate(grown);
-            Memory.copy(data, larger, end);
-            free(data, capacity);
-            data = larger;
+            reserve(grown - capacity);
+            data = NativeHeap.resize(capacity == 0 ? 0 : data, grown);
             capacity = grown;
         }
         Memory.putInt(data + end, length);
@@ -127,13 +125,17 @@ public final class Members implements AutoCloseable {
 
     /** Memory that counts towards the limit until it is given to {@link #free}. */
     public static long allocate(long bytes) {
+        reserve(bytes);
+        return NativeHeap.allocate(bytes);
+    }
+
+    private static void reserve(long bytes) {
         if (USED.addAndGet(bytes) > BYTES_MAX) {
             USED.addAndGet(-bytes);
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "the results of running commands would take more than " + (BYTES_MAX >> 20) + " MiB");
         }
-        return NativeHeap.allocate(bytes);
     }
 
     public static void free(long address, long bytes) {

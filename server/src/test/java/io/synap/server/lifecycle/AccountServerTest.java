@@ -23,14 +23,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.StreamEntryID;
+import redis.clients.jedis.args.GeoUnit;
 import redis.clients.jedis.exceptions.JedisAccessControlException;
 import redis.clients.jedis.exceptions.JedisDataException;
+import redis.clients.jedis.params.GeoRadiusParam;
+import redis.clients.jedis.params.GeoRadiusStoreParam;
+import redis.clients.jedis.params.SortingParams;
+import redis.clients.jedis.params.ZAddParams;
 
 /** Accounts over the sockets of a server: HTTP as clients of the published protocol use it, and Redis' ACL. */
 final class AccountServerTest {
@@ -199,6 +205,36 @@ final class AccountServerTest {
             return status("GET", "/api/v1/streams/" + name, ADMIN, "") == 200;
         } catch (Exception failed) {
             throw new AssertionError(failed);
+        }
+    }
+
+    @Test
+    void sortAndIncrementsShowOnlyWhatTheClientMayRead() {
+        try (Jedis admin = new Jedis("127.0.0.1", server.respPort());
+                Jedis ann = new Jedis("127.0.0.1", server.respPort())) {
+            admin.auth(ADMIN_KEY);
+            admin.aclSetUser("ann", "on", ">correct horse", "~a:*", "%W~w:*", "+@read", "+@write");
+            admin.mset("a:1", "open", "b:1", "2");
+            ann.auth("ann", "correct horse");
+            ann.rpush("a:list", "1");
+            assertThat(ann.sort("a:list", new SortingParams().get("a:*"))).containsExactly("open");
+            assertThat(ann.zadd("w:z", 1, "m")).isEqualTo(1);
+            List<ThrowingCallable> refused = List.of(
+                    () -> ann.sortReadonly("a:list", new SortingParams().get("b:*")),
+                    () -> ann.sort("a:list", new SortingParams().by("b:*")),
+                    () -> ann.sort("a:list", new SortingParams().get("w:*->absent")),
+                    () -> ann.sort("a:list", "b:stored"),
+                    () -> ann.zunionstore("a:union", "w:z"),
+                    () -> ann.georadiusStore(
+                            "a:places",
+                            1,
+                            1,
+                            1,
+                            GeoUnit.M,
+                            new GeoRadiusParam(),
+                            new GeoRadiusStoreParam().store("b:1")),
+                    () -> ann.zaddIncr("w:z", 0, "m", new ZAddParams()));
+            refused.forEach(command -> assertThatThrownBy(command).isInstanceOf(JedisAccessControlException.class));
         }
     }
 

@@ -92,6 +92,17 @@ class KeyspaceNotificationsTest {
         compare("KEAnm", RedisComparisonTest.script("/resp/comparison-notifications.txt"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"sorted-sets", "geo", "sort"})
+    void sortedSetsHaveTheEventsOfRedis(String family) throws IOException {
+        // A transaction would queue the marker that ends each chunk.
+        compare(
+                "EA",
+                RedisComparisonTest.script("/resp/comparison-" + family + ".txt").stream()
+                        .takeWhile(command -> !command.contains("MULTI"))
+                        .toList());
+    }
+
     @Test
     void settingIsShownTheSame() throws IOException {
         RedisProcess peer = peer();

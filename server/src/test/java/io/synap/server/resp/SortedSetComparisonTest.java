@@ -1,5 +1,8 @@
 package io.synap.server.resp;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.Eventually;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -81,6 +84,25 @@ final class SortedSetComparisonTest {
                 }
                 peers.same(command.toArray(String[]::new));
             }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"BZPOPMIN none z 0", "BZPOPMAX z 0", "BZMPOP 0 2 none z MAX COUNT 2"})
+    void aBlockedClientGetsTheMembersOfAStoredResult(String command) throws IOException {
+        try (Peers peers = Peers.redis(3);
+                RawConnection ours = new RawConnection(peers.ours().port());
+                RawConnection theirs = new RawConnection(peers.theirs().port())) {
+            ours.send(command + "\r\n");
+            theirs.send(command + "\r\n");
+            for (RawConnection observer : List.of(peers.ours(), peers.theirs())) {
+                Eventually.holds(() -> observer.call("INFO", "clients").contains("blocked_clients:1"));
+            }
+            peers.same("RPUSH", "none", "element");
+            peers.same("ZADD", "source", "1", "a", "2", "b", "3", "c");
+            peers.same("ZUNIONSTORE", "z", "1", "source");
+            assertThat(ours.reply()).isEqualTo(theirs.reply());
+            peers.same("ZRANGE", "z", "0", "-1");
         }
     }
 

@@ -78,6 +78,28 @@ class MovedShardTest {
     }
 
     @Test
+    void patternsOfSortNeedTheSlotOfTheSortedKey() {
+        groups.move("{sort}", 2);
+        try {
+            groups.call(2, "RPUSH", "{sort}ids", "1");
+            groups.call(2, "SET", "{sort}name1", "one");
+            assertThat(groups.call(2, "SORT", "{sort}ids", "BY", "nosort", "GET", "#", "GET", "{sort}name*"))
+                    .isEqualTo(List.of("1", "one"));
+            for (String pattern : List.of("name*", "{stays}*", "*{sort}")) {
+                assertThat(groups.call(2, "SORT", "{sort}ids", "BY", pattern))
+                        .asString()
+                        .contains("denied in Cluster mode");
+            }
+            assertThat(groups.call(2, "SORT", "{sort}ids", "STORE", "{stays}ids"))
+                    .asString()
+                    .startsWith("CROSSSLOT");
+            groups.call(2, "DEL", "{sort}ids", "{sort}name1");
+        } finally {
+            groups.move("{sort}", 1);
+        }
+    }
+
+    @Test
     void transactionNeedsAllItsKeysInOneGroup() throws IOException {
         try (RespClient client = groups.connect(1)) {
             client.call("MULTI");

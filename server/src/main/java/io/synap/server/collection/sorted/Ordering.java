@@ -26,6 +26,9 @@ abstract class Ordering extends Calculation {
 
     private static final int STORED_BYTES_MAX = 128 << 20;
 
+    /** About a million members. */
+    private static final int REPEATED_STEPS_MAX = 4096;
+
     /** A longer reply is written as its client reads it. */
     private static final int REPLIED_AT_ONCE_MAX = 128;
 
@@ -34,6 +37,7 @@ abstract class Ordering extends Calculation {
 
     private boolean started;
     private boolean collected;
+    private long steps;
 
     Ordering(CollectionKeys keys, int firstKey, int lastKey, int destination) {
         super(keys, SORTED_SET, firstKey, lastKey, destination);
@@ -63,8 +67,14 @@ abstract class Ordering extends Calculation {
             started = true;
             begin(request);
         }
+        steps++;
         collected = collected || collect(request);
         return collected && sort(request);
+    }
+
+    @Override
+    protected boolean takesTooLong() {
+        return steps > REPEATED_STEPS_MAX;
     }
 
     /** The type of a key whose shard the unit holds; an absent key counts as a sorted set. */

@@ -26,6 +26,9 @@ final class Sorting extends Ordering {
 
     private static final int PATTERNS_MAX = 1024;
 
+    /** So many bytes fit into a double exactly. */
+    private static final int PREFIX_BYTES = 6;
+
     private final Options options;
     private final NativeText name;
     private final SortPattern.Found weigh = this::weigh;
@@ -168,18 +171,28 @@ final class Sorting extends Ordering {
     /** Adds the present element with its weight. A missing one is 0, or comes before all texts. */
     private void weigh(long weight, int length) {
         Items items = sources.getFirst();
-        if (alpha) {
-            rows.add(items, length < 0 ? -1 : 0, weight, by.isElement() ? 0 : Math.max(0, length));
-            return;
+        double score = alpha ? prefix(weight, length) : number(weight, length);
+        if (rows.mayBeAmong(first + count, score, options.descending)) {
+            rows.add(items, score, weight, alpha && !by.isElement() ? Math.max(0, length) : 0);
         }
+    }
+
+    /** The first bytes of a text as a number, which decides most comparisons. */
+    private static double prefix(long text, int length) {
+        long prefix = 0;
+        for (int i = 0; i < PREFIX_BYTES; i++) {
+            prefix = prefix << Byte.SIZE | (i < length ? Memory.getUnsignedByte(text + i) : 0);
+        }
+        return length < 0 ? -1 : (double) prefix;
+    }
+
+    private static double number(long weight, int length) {
         double score = length < 0 ? 0 : DoubleText.parseLeniently(weight, length);
         // Only the word is an infinity here, not a number that is too large.
         if (Double.isNaN(Double.isInfinite(score) ? DoubleText.parse(weight, length) : score)) {
             throw Arguments.error("One or more scores can't be converted into double");
         }
-        if (rows.mayBeAmong(first + count, score, options.descending)) {
-            rows.add(items, score);
-        }
+        return score;
     }
 
     @Override
