@@ -1,20 +1,11 @@
 package io.synap.engine;
 
-import io.synap.engine.collection.Pages;
 import io.synap.engine.family.Family;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.image.ImageUnits;
-import io.synap.engine.kv.AccessClock;
-import io.synap.engine.kv.AccessTracking;
-import io.synap.engine.kv.Entry;
-import io.synap.engine.kv.EntryVisitor;
-import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.KeySpace;
-import io.synap.engine.kv.KeyTable;
-import io.synap.engine.kv.KeyWriter;
 import io.synap.engine.memory.KeyHash;
-import io.synap.engine.memory.LargeValue;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.queue.QueueSpace;
 import io.synap.engine.record.RecordSpace;
@@ -38,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads hold the lock for about a microsecond per request, and nothing may block meanwhile. Only the server's units hold the
  * locks of several shards, or hold them for longer.
  *
- * <p>The methods for keys and rooms use the database that it {@linkplain #show shows}; an operation has its own. Entries are identified by their address; see {@link Entry} for how long it is valid.
+ * <p>The methods for keys and rooms use the database that it {@linkplain #show shows}; an operation has its own.
  */
-public final class Shard {
+public final class Shard extends ShardKeys {
     /** Is notified, under the shard's lock, when something can be read or received that could not be before. */
     public interface Readiness {
         void ready(int shard, Family.Kind kind, byte[] name);
@@ -49,8 +40,6 @@ public final class Shard {
     private final ShardLock lock = new ShardLock();
     private final int index;
     private final int valueBytesMax;
-    private final long hashSeed;
-    private final Databases databases;
     private final ImageUnits units = new ImageUnits();
     private final QueueSpace queues;
     private final StreamSpace streams;
@@ -65,25 +54,13 @@ public final class Shard {
     /** Counts the changes that open images cannot follow. */
     long replacements;
 
-    // The database that is shown.
-    private int shown;
-    private KeySpace keys;
-    private KeyWriter writer;
-
-    private boolean tracksAccess;
     private @Nullable Readiness readiness;
     private long sequence;
-    private long time;
 
     Shard(int index, EngineOptions options, PagePool pool) {
+        super(index, options, pool);
         this.index = index;
-        this.hashSeed = options.hashSeed();
         this.valueBytesMax = options.valueBytesMax();
-        this.tracksAccess = options.accessTracking() != AccessTracking.NONE;
-        AccessClock accessClock = new AccessClock(options.accessTracking(), index * 2L + 1);
-        this.databases = new Databases(pool, options.hashSeed(), accessClock, this::ready);
-        this.keys = databases.get(0).keys;
-        this.writer = databases.get(0).writer;
         Family.Parts parts = new Family.Parts(pool, options.hashSeed(), units, this::ready);
         this.queues = new QueueSpace(parts);
         this.streams = new StreamSpace(parts);
@@ -101,6 +78,7 @@ public final class Shard {
     }
 
     /** The event-stream rooms. */
+    @Override
     public StreamSpace streams() {
         return streams;
     }
@@ -147,28 +125,6 @@ public final class Shard {
         show(0);
     }
 
-    /** Selects the database for the holder of the lock. */
-    public void show(int database) {
-        if (database != shown) {
-            use(database);
-        }
-    }
-
-    private void use(int database) {
-        shown = database;
-        keys = databases.get(database).keys;
-        writer = databases.get(database).writer;
-        streams.show(database);
-    }
-
-    public int shownDatabase() {
-        return shown;
-    }
-
-    public Databases databases() {
-        return databases;
-    }
-
     public ShardLock locking() {
         return lock;
     }
@@ -181,43 +137,14 @@ public final class Shard {
         readiness = listener;
     }
 
-    void trackAccess(AccessTracking tracking) {
-        tracksAccess = tracking != AccessTracking.NONE;
-        keys.accessClock.track(tracking);
-    }
-
     /** The number of applied operations. */
     public long sequence() {
         return sequence;
     }
 
-    /** The time of the last applied operation, milliseconds since 1970. */
-    public long time() {
-        return time;
-    }
-
-    /** The number of keys in all databases, including expired ones that are not removed yet. From any thread. */
-    public long keyCount() {
-        return databases.sum(each -> each.keyCount.get());
-    }
-
-    /** The number of keys with a deadline. From any thread. */
-    public long expiringKeyCount() {
-        return databases.sum(each -> each.expiringKeyCount.get());
-    }
-
     /** The logical bytes of all data. From any thread. */
     public long usedBytes() {
         return databases.sum(each -> each.usedBytes.get()) + familyBytes() + moves.usedBytes();
-    }
-
-    /** The logical bytes of the keys that the policy may evict. From any thread. */
-    public long evictableBytes(EvictionPolicy policy) {
-        return switch (policy) {
-            case NOEVICTION -> 0;
-            case ALLKEYS_LRU, ALLKEYS_LFU -> databases.sum(each -> each.usedBytes.get());
-            case VOLATILE_TTL -> databases.sum(each -> each.expiringBytes.get());
-        };
     }
 
     /** The logical bytes of everything except keys. From any thread. */
@@ -358,47 +285,12 @@ public final class Shard {
         return queues;
     }
 
+    @Override
     void ready(Family.Kind kind, byte[] name) {
         Readiness listener = readiness;
         if (listener != null) {
             listener.ready(index, kind, name);
         }
-    }
-
-    /** The entry of a key, or 0 if it is absent or expired. Counts as an access. */
-    public long find(long key, int keyLength, long atTime) {
-        long entry = peek(key, keyLength, atTime);
-        if (tracksAccess && entry != 0) {
-            int before = Entry.access(entry);
-            int access = keys.accessClock.used(before, atTime);
-            if (access != before) {
-                Entry.setAccess(entry, access);
-            }
-        }
-        return entry;
-    }
-
-    /** The entry of a key, or 0 if it is absent or expired. Does not count as an access. */
-    public long peek(long key, int keyLength, long atTime) {
-        KeyTable table = keys.table;
-        long slot = table.slotOf(table.hashOf(key, keyLength), key, keyLength);
-        if (slot == 0) {
-            return 0;
-        }
-        long entry = KeySpace.entryAt(slot);
-        return Entry.isExpired(entry, Math.max(atTime, time)) ? 0 : entry;
-    }
-
-    /** Whether the key exists but is expired and not removed yet. */
-    public boolean isDue(long key, int keyLength, long atTime) {
-        KeyTable table = keys.table;
-        long slot = table.slotOf(table.hashOf(key, keyLength), key, keyLength);
-        return slot != 0 && Entry.isExpired(KeySpace.entryAt(slot), Math.max(atTime, time));
-    }
-
-    /** From any thread: all databases have the same seed. */
-    long hashOf(long key, int keyLength) {
-        return KeyHash.hash(key, keyLength, hashSeed);
     }
 
     /** When something is due next; Long.MAX_VALUE if nothing is. */
@@ -408,44 +300,6 @@ public final class Shard {
             next = Math.min(next, family.nextDeadline());
         }
         return next;
-    }
-
-    /** A random entry that is not expired; 0 if none is found. */
-    public long randomEntry(long random, long atTime) {
-        return databases.get(shown).walk.random(random, atTime);
-    }
-
-    /**
-     * The entry that the policy would evict: the best of about eight random ones; 0 if there is none. For VOLATILE_TTL
-     * it is exactly the one with the earliest deadline, which may be expired. Afterwards the shard shows its database.
-     *
-     * @param spared an entry that must not be evicted; 0 for none
-     */
-    public long evictionCandidate(EvictionPolicy policy, long random, long spared, long atTime) {
-        show(databases.toEvictFrom(policy, random, spared, atTime));
-        return databases.get(shown).walk.evictionCandidate(policy, random, spared, atTime);
-    }
-
-    /**
-     * Visits about as many entries as hinted and returns the next cursor. A scan starts with cursor 0 and is complete
-     * when 0 is returned; cursors have at most 43 bits. Every key that exists from the first call to the last is
-     * visited at least once, whatever else happens in the shard.
-     */
-    public long scan(long cursor, int countHint, long atTime, EntryVisitor visitor) {
-        return databases.get(shown).walk.scan(cursor, countHint, atTime, visitor);
-    }
-
-    /** The memory of the large collections. */
-    public Pages pages() {
-        return keys.pages;
-    }
-
-    /** Keeps the value of a large entry readable after the lock is released. */
-    public LargeValue retainLarge(long entry) {
-        if (!Entry.isLarge(entry)) {
-            throw new IllegalArgumentException("the entry's value is not large");
-        }
-        return new LargeValue(keys.largeValues, Entry.pieces(entry));
     }
 
     /**

@@ -195,10 +195,6 @@ final class KeyCatalogue {
                         .answers(MOVED)
                         .needs(Permission.READ, Permission.WRITE)
                         .redis("COPY", -3, KeySpec.TWO, DENYOOM),
-                CommandSpec.write(Family.KEY, "key.move", "Moves a key to another database.")
-                        .needs(Permission.READ, Permission.WRITE)
-                        .redis("MOVE", 3, KeySpec.ONE, FAST)
-                        .unnamed(),
                 CommandSpec.read(Family.KEY, "key.type", "Returns the type of a value.")
                         .answers("key:string type:string")
                         .of(Resource.KEY, "key")
@@ -279,6 +275,10 @@ final class KeyCatalogue {
                                 + " hit_rate:number"),
                 all("watch", "Subscribes to the changes of a key."),
                 all("unwatch", "Ends a subscription to a key.").flagged(CommandFlag.LOADING),
+                CommandSpec.write(Family.KEY, "key.move", "Moves a key to another database.")
+                        .needs(Permission.READ, Permission.WRITE)
+                        .redis("MOVE", 3, KeySpec.ONE, FAST)
+                        .unnamed(),
                 CommandSpec.write(Family.KV, "kv.swapdb", "Exchanges two databases.")
                         .needs(Permission.READ, Permission.WRITE)
                         .onAll()

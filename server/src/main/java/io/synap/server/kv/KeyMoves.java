@@ -224,8 +224,16 @@ public final class KeyMoves {
         if (replaced != null && !replaced.isExpired(access.now()) && !order.replaces()) {
             throw new SynapException(ErrorCode.ROOM_EXISTS);
         }
-        batch.add(writer.begin(OperationType.DELETE, name).end());
-        describe(order.database(), KeyEvent.NONE);
+        if (replaced != null) {
+            access.rooms().addRemoval(batch, List.of(replaced), OperationType.ROOM_DELETE, KeyEvent.NONE);
+        }
+        access.select(order.database());
+        if (access.findLocked(target.address(), target.length()) != 0) {
+            batch.add(writer.begin(OperationType.DELETE, name).end());
+            describe(order.database(), KeyEvent.NONE);
+        }
+        access.select(room.database());
+        int first = batch.count();
         if (isInPlace) {
             addToTarget(
                     order,
@@ -235,13 +243,9 @@ public final class KeyMoves {
                             .end(),
                     true);
         } else {
-            RoomCopies.write(room, name, writer, part -> addToTarget(order, part, batch.count() == 1));
+            RoomCopies.write(room, name, writer, part -> addToTarget(order, part, batch.count() == first));
         }
         addRemoval(order, isInPlace ? OperationType.ROOM_LEFT : OperationType.ROOM_DELETE);
-        if (replaced != null) {
-            access.ensureUnitRoom();
-            access.rooms().remove(List.of(replaced), OperationType.ROOM_DELETE, KeyEvent.NONE);
-        }
     }
 
     private void ensureAllowed(Order order, Room room) {

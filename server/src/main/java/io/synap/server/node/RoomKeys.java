@@ -218,6 +218,7 @@ public final class RoomKeys {
 
     private Outcome writeLike(long like, int index, long operation) {
         EncodedOperation.setDatabase(operation, EncodedOperation.database(like));
+        node.featureLevel().ensureAllows(operation);
         return access.writeTo(index, operation, Access.noSink());
     }
 
@@ -250,8 +251,15 @@ public final class RoomKeys {
      *
      * @param event null for the usual one
      */
-    public void remove(List<Room> rooms, byte type, @Nullable KeyEvent event) {
+    void remove(List<Room> rooms, byte type, @Nullable KeyEvent event) {
         batch.clear();
+        addRemoval(batch, rooms, type, event);
+        access.applyAll(batch, false);
+        batch.clear();
+    }
+
+    /** Adds the operations of {@link #remove} to a batch. They have their databases. */
+    public void addRemoval(OperationBatch batch, List<Room> rooms, byte type, @Nullable KeyEvent event) {
         Set<Bytes> names = new HashSet<>();
         for (Room room : rooms) {
             long operation = writer.begin(type, Bytes.of(room.name())).end();
@@ -265,8 +273,6 @@ public final class RoomKeys {
             }
         }
         exclusiveGroups(names).forEach(group -> batch.add(new TopicOperation.DeleteGroup(group)));
-        access.applyAll(batch, false);
-        batch.clear();
     }
 
     /** The exclusive groups that read one of these rooms of database 0. Their shards join the unit. */

@@ -194,4 +194,21 @@ class OneKeySpaceTest {
         assertThat(List.of(call("HLEN copy"), call("HLEN {large}near"), call("EXISTS large")))
                 .containsExactly("700", "700", "0");
     }
+
+    @Test
+    void evictionTakesKeysFromOtherDatabases() throws IOException {
+        call("SELECT 4");
+        for (int i = 0; i < 100; i++) {
+            call("SET old" + i + " " + "v".repeat(10_000));
+        }
+        call("SELECT 0");
+        call("CONFIG SET maxmemory-policy allkeys-lru maxmemory "
+                + (TestServer.node(server).engine().usedBytes() + 100_000));
+        try {
+            assertThat(call("SET large " + "v".repeat(600_000))).isEqualTo("OK");
+            assertThat(TestServer.node(server).engine().keyCount(4)).isBetween(10L, 60L);
+        } finally {
+            call("CONFIG SET maxmemory-policy noeviction maxmemory 0");
+        }
+    }
 }

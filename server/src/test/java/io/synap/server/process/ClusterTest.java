@@ -130,6 +130,10 @@ class ClusterTest {
             assertThat(subscriber.receive()).isEqualTo(List.of("message", "news", "hello"));
             assertThat(publisher.call("SET", "a", "x".repeat(1_000_000))).isEqualTo("OK");
         }
+        try (RespClient selecting = new RespClient(members.get(first).respPort())) {
+            selecting.call("SELECT", "3");
+            assertThat(selecting.call("SETNX", "a", "in its own database")).isEqualTo(1L);
+        }
         try (RespClient administrator = new RespClient(members.get(first).respPort())) {
             assertThat(administrator.call("ACL", "WHOAMI")).isEqualTo("default");
             assertThat(String.valueOf(administrator.call("INFO", "server")))

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -112,6 +113,47 @@ class KeySpaceTest {
                     .doesNotContain("db0");
             peers.same("RESET");
             peers.same("XLEN", "s");
+        }
+    }
+
+    /** This server has no thread that removes what is expired. */
+    @Test
+    void anExpiredStreamIsAbsentBeforeItIsRemoved() throws IOException {
+        try (Peers peers = Peers.redis(2)) {
+            for (String next : List.of(
+                    "XADD s 1-1 f v",
+                    "XGROUP CREATE s g 0",
+                    "XTRIM s MAXLEN 0",
+                    "APPEND s v",
+                    "PERSIST s",
+                    "RENAME s t")) {
+                peers.same("FLUSHALL");
+                peers.same("XADD", "s", "5-1", "f", "v");
+                peers.same("PEXPIRE", "s", "1");
+                Eventually.holds(() ->
+                        (peers.ours().call("EXISTS", "s") + peers.theirs().call("EXISTS", "s")).equals(":0\r\n:0\r\n"));
+                peers.same("KEYS", "*");
+                peers.same(next.split(" "));
+                peers.same("TTL", "s");
+            }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aLargeStreamMovesOnlyWithinItsShard() throws IOException {
+        try (Peers peers = Peers.redis(2)) {
+            RawConnection ours = peers.ours();
+            for (int i = 0; i < 68; i++) {
+                ours.call("XADD", "s", "*", "f", "v".repeat(1_000_000));
+            }
+            ours.call("SET", "far", "stays");
+            assertThat(List.of(ours.call("RENAME", "s", "far"), ours.call("COPY", "s", "{s}near")))
+                    .allMatch(reply -> reply.contains("64 MiB"));
+            assertThat(ours.call("GET", "far")).contains("stays");
+            assertThat(ours.call("RENAME", "s", "{s}near") + ours.call("MOVE", "{s}near", "1"))
+                    .isEqualTo("+OK\r\n:1\r\n");
+            peers.same("FLUSHALL");
         }
     }
 }
