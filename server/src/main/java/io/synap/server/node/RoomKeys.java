@@ -218,7 +218,7 @@ public final class RoomKeys {
 
     private Outcome writeLike(long like, int index, long operation) {
         EncodedOperation.setDatabase(operation, EncodedOperation.database(like));
-        node.featureLevel().ensureAllows(operation);
+        access.ensureLevel(operation);
         return access.writeTo(index, operation, Access.noSink());
     }
 
@@ -264,7 +264,8 @@ public final class RoomKeys {
         for (Room room : rooms) {
             long operation = writer.begin(type, Bytes.of(room.name())).end();
             EncodedOperation.setDatabase(operation, room.database());
-            if (event != null && node.featureLevel().allows(2)) {
+            if (event != null
+                    && (node.leadership() == null || node.featureLevel().allows(2))) {
                 event.writeTo(operation);
             }
             batch.add(operation);

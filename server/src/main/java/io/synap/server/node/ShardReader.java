@@ -92,6 +92,10 @@ public abstract sealed class ShardReader permits ShardHolder {
         if (database != 0 && OperationType.isOfDatabase(EncodedOperation.type(operation))) {
             EncodedOperation.setDatabase(operation, database);
         }
+        ensureLevel(operation);
+    }
+
+    final void ensureLevel(long operation) {
         // A server without a cluster raises the level when it starts.
         if (node.leadership() != null) {
             node.featureLevel().ensureAllows(operation);

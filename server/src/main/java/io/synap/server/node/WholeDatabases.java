@@ -137,7 +137,7 @@ public final class WholeDatabases {
             byShard.getOrDefault(shard.index(), List.of()).forEach(writer::putShortBytes);
             long operation = writer.end();
             EncodedOperation.setDatabase(operation, one);
-            node.featureLevel().ensureAllows(operation);
+            access.ensureLevel(operation);
             var _ = access.applyToAll(operation, 1L << shard.index());
         }
     }
