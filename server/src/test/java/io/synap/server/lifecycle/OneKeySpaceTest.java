@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.Shard;
+import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.Slots;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.node.MemoryBudget;
 import io.synap.server.process.RespClient;
 import io.synap.server.resp.RandomKeys;
 import java.io.IOException;
@@ -202,13 +204,13 @@ class OneKeySpaceTest {
             call("SET old" + i + " " + "v".repeat(10_000));
         }
         call("SELECT 0");
-        call("CONFIG SET maxmemory-policy allkeys-lru maxmemory "
-                + (TestServer.node(server).engine().usedBytes() + 100_000));
+        MemoryBudget budget = TestServer.node(server).budget();
+        budget.change(budget.usedBytes() + 100_000, EvictionPolicy.ALLKEYS_LRU);
         try {
             assertThat(call("SET large " + "v".repeat(600_000))).isEqualTo("OK");
             assertThat(TestServer.node(server).engine().keyCount(4)).isBetween(10L, 60L);
         } finally {
-            call("CONFIG SET maxmemory-policy noeviction maxmemory 0");
+            budget.change(0, EvictionPolicy.NOEVICTION);
         }
     }
 }

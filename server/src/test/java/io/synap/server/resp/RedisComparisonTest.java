@@ -194,7 +194,8 @@ class RedisComparisonTest {
     private static void hello(RawConnection ours, RawConnection theirs, int version) throws IOException {
         String expected = theirs.call("HELLO", "" + version).replaceFirst("(id\\r\\n):\\d+", "$1");
         String actual = ours.call("HELLO", "" + version).replaceFirst("(id\\r\\n):\\d+", "$1");
-        assertThat(actual.replaceFirst("7\\.0\\.\\d+", "")).isEqualTo(expected.replaceFirst("7\\.0\\.\\d+", ""));
+        assertThat(actual.replaceFirst("\\$\\d+\r\n7\\.[.\\d]+", ""))
+                .isEqualTo(expected.replaceFirst("\\$\\d+\r\n7\\.[.\\d]+", ""));
     }
 
     static List<List<String>> script(String resource) throws IOException {
