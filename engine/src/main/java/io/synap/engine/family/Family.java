@@ -32,7 +32,7 @@ public interface Family {
     enum Kind {
         QUEUE,
         ROOM,
-        /** A key has become a list or a sorted set. Further items are not reported while it exists. */
+        /** A key has become a list or a sorted set. Further items are not reported while it exists. The name is reused after the call. */
         KEY,
         /** A record was changed or removed. */
         RECORD,

@@ -32,6 +32,9 @@ public final class KeyWriter {
 
     private final KeySpace keys;
     private final Family.Readiness readiness;
+    /** By length. */
+    private final byte[][] keyCopies = new byte[128][];
+
     private final Content content = new Content();
     /** The result of an operation whose growth is calculated without executing it. */
     private final Outcome planned = new Outcome();
@@ -150,8 +153,20 @@ public final class KeyWriter {
         if (keys.collections().exceeds(operation, valueBytesMax)) {
             outcome.rejected(ErrorCode.VALUE_TOO_LARGE, presentVersion());
         } else if (keys.collections().execute(operation, hash, slot, present, version, now, outcome)) {
-            readiness.ready(Family.Kind.KEY, Memory.toArray(key, keyLength));
+            readiness.ready(Family.Kind.KEY, keyBytes());
         }
+    }
+
+    /** A copy of the key in a reused array: a list that serves as a queue is created again and again. */
+    private byte[] keyBytes() {
+        if (keyLength >= keyCopies.length) {
+            return Memory.toArray(key, keyLength);
+        }
+        if (keyCopies[keyLength] == null) {
+            keyCopies[keyLength] = new byte[keyLength];
+        }
+        Memory.copy(key, keyCopies[keyLength], 0, keyLength);
+        return keyCopies[keyLength];
     }
 
     /** Whether the key is absent or a string; otherwise the operation is rejected. */

@@ -161,6 +161,10 @@ public final class Node {
             // The operation is in the writer's memory, which is released when the writer is unreachable.
             Reference.reachabilityFence(writer);
         }
+        if (leadership() == null) {
+            // A replica refuses their pops. A member of a cluster closes their connections instead.
+            waiters.wakeForKeys();
+        }
         keyChanges.allChanged();
         servingListeners.forEach(each -> each.action().run());
     }

@@ -210,11 +210,13 @@ public final class Waiters {
     }
 
     private void beginServing(Line line) {
-        if (line.afterServing == null) {
+        Waiter first = Objects.requireNonNull(line.first).waiter;
+        // Other clients must not wait for a script that holds none of their keys.
+        if (line.afterServing == null && !first.isPostponed) {
             line.afterServing = new ArrayList<>(0);
             serving.incrementAndGet();
         }
-        var _ = Objects.requireNonNull(line.first).waiter.wake();
+        var _ = first.wake();
     }
 
     private void endServing(Line line) {
@@ -233,6 +235,11 @@ public final class Waiters {
                 wake(name, line -> wakeEach(line.first));
             }
         }
+    }
+
+    /** Wakes the waiters for all keys. */
+    void wakeForKeys() {
+        lines.keySet().stream().filter(name -> name.kind == Family.Kind.KEY).forEach(this::wake);
     }
 
     private void wake(Name name) {
@@ -294,7 +301,7 @@ public final class Waiters {
 
         private boolean over;
         /** Whether the last attempt has found its shard held by a script. The others in its line would too. */
-        private boolean isPostponed;
+        private volatile boolean isPostponed;
 
         private Waiter(Executor loop, BooleanSupplier attempt, long bytes) {
             this.loop = loop;
@@ -395,7 +402,7 @@ public final class Waiters {
             synchronized (this) {
                 woken = false;
             }
-            if (!tryNow() && !over && !isPostponed) {
+            if (!tryNow() && !over) {
                 passOn();
             }
         }
@@ -403,11 +410,13 @@ public final class Waiters {
         private void passOn() {
             for (Place place : places) {
                 Name name = place.name;
-                if (name.kind == Family.Kind.QUEUE && stock.hasReady(name.shard, name.bytes.toArray())) {
+                if (name.kind == Family.Kind.QUEUE
+                        && !isPostponed
+                        && stock.hasReady(name.shard, name.bytes.toArray())) {
                     Waiters.this.wake(name, _ -> wakeOne(place.behind));
                 } else if (name.kind == Family.Kind.KEY) {
                     Waiters.this.wake(name, line -> {
-                        if (place.before == null && !isWoken()) {
+                        if (place.before == null && (isPostponed || !isWoken())) {
                             endServing(line);
                         }
                     });

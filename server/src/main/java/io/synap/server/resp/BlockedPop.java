@@ -58,6 +58,7 @@ final class BlockedPop implements BlockingCommand.Attempt {
         }
         RespLoop loop = connection.loop();
         loop.shared().control().checkAgain(command.spec(), connection.client());
+        loop.access().ensureServing();
         long before = reply.bytes();
         loop.call().begin(connection, arguments, command);
         loop.call().waiter(waiter);
