@@ -224,10 +224,11 @@ class BlockedPopsTest {
                 waiting.getLast().setSoTimeout(60_000);
                 waiting.getLast().getOutputStream().write("BLPOP l 0\r\n".getBytes(StandardCharsets.US_ASCII));
                 // In groups, so that the backlog of the port does not overflow.
-                while (waiting.size() % 500 == 0 && !other.call("INFO", "clients").contains("blocked_clients:" + waiting.size())) {
-                LockSupport.parkNanos(1_000_000);
-}
-}
+                while (waiting.size() % 500 == 0
+                        && !other.call("INFO", "clients").contains("blocked_clients:" + waiting.size())) {
+                    LockSupport.parkNanos(1_000_000);
+                }
+            }
 
             List<String> elements = IntStream.range(count, 2 * count)
                     .mapToObj(Integer::toString)
