@@ -274,7 +274,9 @@ public final class NotificationRecorder {
             }
             default -> {
                 // An empty result only deletes its destination.
-                if (!emptied || (CollectionWriter.options(operation) & CollectionWriter.REPLACE) == 0) {
+                if (!emptied
+                        || event == KeyEvent.SPOP
+                        || (CollectionWriter.options(operation) & CollectionWriter.REPLACE) == 0) {
                     noteChange(event);
                 }
                 if (emptied) {

@@ -3,9 +3,8 @@ package io.synap.server.resp;
 import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.EntryVisitor;
 import io.synap.engine.stream.Room;
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.Glob;
+import io.synap.server.collection.ItemScan;
 import io.synap.server.command.AllowedNames;
 import io.synap.server.value.NativeText;
 import java.util.random.RandomGenerator;
@@ -30,7 +29,7 @@ final class KeyspaceCommands {
     }
 
     private static void scan(Call call) {
-        long cursor = cursor(call.text(1));
+        long cursor = ItemScan.cursor(call.text(1));
         int count = SCAN_COUNT;
         @Nullable Glob match = null;
         @Nullable String type = null;
@@ -65,14 +64,6 @@ final class KeyspaceCommands {
         } catch (Throwable failed) {
             keys.discard();
             throw failed;
-        }
-    }
-
-    private static long cursor(String text) {
-        try {
-            return text.isEmpty() ? 0 : Long.parseUnsignedLong(text);
-        } catch (NumberFormatException none) {
-            throw new SynapException(ErrorCode.INVALID_CURSOR);
         }
     }
 
