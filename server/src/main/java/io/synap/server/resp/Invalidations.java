@@ -3,8 +3,11 @@ package io.synap.server.resp;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.limit.Limit;
 import io.synap.server.node.RequestMemory;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The messages of CLIENT TRACKING that one connection has not written yet. Thread-safe; only its event loop writes them.
@@ -19,8 +22,8 @@ final class Invalidations {
 
     private final RespConnection connection;
     private Set<Bytes> singles = new LinkedHashSet<>();
-    /** They share one message. */
-    private Set<Bytes> broadcasts = new LinkedHashSet<>();
+    /** By prefix; each prefix has one message. */
+    private Map<Bytes, Set<Bytes>> broadcasts = new LinkedHashMap<>();
 
     private long bytes;
     private boolean all;
@@ -31,7 +34,8 @@ final class Invalidations {
         this.connection = connection;
     }
 
-    synchronized void add(Bytes name, boolean broadcast) {
+    /** @param prefix null if the client has read the key */
+    synchronized void add(Bytes name, @Nullable Bytes prefix) {
         long size = NAME_OVERHEAD_BYTES + name.length();
         if (all) {
             return;
@@ -42,7 +46,7 @@ final class Invalidations {
             return;
         }
         bytes += size;
-        (broadcast ? broadcasts : singles).add(name);
+        (prefix == null ? singles : broadcasts.computeIfAbsent(prefix, _ -> new LinkedHashSet<>())).add(name);
         wake();
     }
 
@@ -120,10 +124,10 @@ final class Invalidations {
             reply.array(1);
             reply.bulk(name.toArray());
         }
-        if (!broadcasts.isEmpty()) {
+        for (Set<Bytes> names : broadcasts.values()) {
             head(reply);
-            reply.array(broadcasts.size());
-            broadcasts.forEach(name -> reply.bulk(name.toArray()));
+            reply.array(names.size());
+            names.forEach(name -> reply.bulk(name.toArray()));
         }
     }
 
@@ -151,7 +155,7 @@ final class Invalidations {
             RequestMemory.OF_PROCESS.give(bytes);
             bytes = 0;
             singles = new LinkedHashSet<>();
-            broadcasts = new LinkedHashSet<>();
+            broadcasts = new LinkedHashMap<>();
         }
     }
 }

@@ -3,6 +3,7 @@ package io.synap.server.resp;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.command.CommandFlag;
+import io.synap.server.command.Family;
 import io.synap.server.node.KeyChanges;
 import io.synap.server.security.Domain;
 import io.synap.server.security.Permission;
@@ -88,7 +89,10 @@ final class Tracking implements KeyChanges.Cache {
     void beforeCommand(Call call, Command command) {
         Mode mode = options.mode;
         boolean tracks = mode == Mode.READ || mode == (isCaching() ? Mode.OPTIN : Mode.OPTOUT);
-        if (!tracks || !command.spec().has(CommandFlag.READONLY)) {
+        // The commands of a script come here one by one.
+        if (!tracks
+                || !command.spec().has(CommandFlag.READONLY)
+                || command.spec().family() == Family.SCRIPT) {
             return;
         }
         RespArguments arguments = call.arguments();
@@ -106,20 +110,26 @@ final class Tracking implements KeyChanges.Cache {
         if (own == null || (present.noLoop && own.loop().eventLoop().inEventLoop() && own.isInBatch())) {
             return;
         }
-        boolean broadcast = present.mode == Mode.BCAST;
-        if (!broadcast || isBroadcast(own, name.toArray())) {
-            Invalidations target = target(own);
-            if (target != null) {
-                target.add(name, broadcast);
+        if (present.mode != Mode.BCAST) {
+            tell(own, name, null);
+            return;
+        }
+        byte[] key = name.toArray();
+        for (byte[] prefix : present.prefixes) {
+            if (startsWith(key, prefix) && mayRead(own.client().identity().rights(), key)) {
+                tell(own, name, Bytes.of(prefix));
             }
         }
     }
 
-    private boolean isBroadcast(RespConnection own, byte[] name) {
-        if (options.prefixes.stream().noneMatch(prefix -> startsWith(name, prefix))) {
-            return false;
+    private void tell(RespConnection own, Bytes name, @Nullable Bytes prefix) {
+        Invalidations target = target(own);
+        if (target != null) {
+            target.add(name, prefix);
         }
-        Rights rights = own.client().identity().rights();
+    }
+
+    private static boolean mayRead(Rights rights, byte[] name) {
         return rights.allow(Domain.KV, Permission.READ, name) || rights.allow(Domain.STREAM, Permission.READ, name);
     }
 

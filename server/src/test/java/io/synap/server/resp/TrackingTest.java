@@ -66,6 +66,7 @@ class TrackingTest {
                 "client tracking on optin,client caching yes;multi;get a;get b;exec;get c,set a 1,set b 1,set c 1",
                 "client tracking on optout,get a,set a 1,client caching no;get a;get b,mset a 2 b 2",
                 "client tracking on bcast prefix user:,set user:1 a,set item:1 a,expire user:1 100,del user:1",
+                "client tracking on bcast prefix a: prefix b:,mset a:1 1 a:2 1 b:1 1 c:1 1",
                 "client tracking on bcast,set a 1,flushall"
             })
     void messagesAreThoseOfRedis(String commands) throws IOException {
