@@ -140,7 +140,7 @@ class BlockedPopsTest {
                 "MULTI;RPUSH l gone;DEL l;EXEC;RPUSH l x",
                 "SET l string;SADD s x;SORT s ALPHA STORE l",
                 "ZADD l 1 member;DEL l;RPUSH l x",
-                "FLUSHALL;RPUSH l x"
+                "FLUSHALL;EVAL \"redis.call('RPUSH', 'l', 'x')\" 0"
             })
     void everyWayToMakeAListWakes(String commands) throws IOException {
         RawConnection waiting = blocked("BLPOP l 0");

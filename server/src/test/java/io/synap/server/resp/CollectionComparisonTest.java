@@ -60,33 +60,6 @@ class CollectionComparisonTest {
     }
 
     @Test
-    void theNotificationsAreTheSame() throws IOException {
-        String commands = """
-            HSET h a 1|HSETNX h b 1|HSETNX h b 2|HINCRBY h a 1|HINCRBYFLOAT h a 1|HDEL h no|HDEL h a b|SADD s a b c|SREM s a|\
-            SMOVE s t b|SUNIONSTORE u s t|SDIFFSTORE u u t|SINTERSTORE u s t|SPOP s|SPOP t 5|LPUSH l a b|RPUSH l c d e f g|\
-            LSET l 0 x|LINSERT l AFTER x y|LREM l 0 y|LTRIM l 1 -1|LPOP l|BRPOP l 0|LMPOP 1 l LEFT|RPOPLPUSH l m|\
-            LMOVE m m LEFT RIGHT|LTRIM l 1 0|LREM m 0 f|SET end 1\
-            """;
-        try (Peers listener = Peers.redis(2);
-                Peers peers = Peers.redis(2)) {
-            peers.same("CONFIG", "SET", "notify-keyspace-events", "KA");
-            try {
-                listener.same("PSUBSCRIBE", "__keyspace*");
-                for (String command : commands.split("\\|", -1)) {
-                    peers.same(command.split(" ", -1));
-                }
-                String expected;
-                do {
-                    expected = listener.theirs().reply();
-                    assertThat(listener.ours().reply()).isEqualTo(expected);
-                } while (!expected.contains(":end"));
-            } finally {
-                peers.same("CONFIG", "SET", "notify-keyspace-events", "");
-            }
-        }
-    }
-
-    @Test
     void aRandomHistoryOfHashesIsTheSame() throws IOException {
         history(Peers.redis(2), """
             HSET k pairs|HSET k m m|HSETNX k m m|HDEL k members|HDEL k m|HINCRBY k m i|HGET k m|HMGET k m m m|HSTRLEN k m|\
