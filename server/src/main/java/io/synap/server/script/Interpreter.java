@@ -77,15 +77,16 @@ public final class Interpreter {
      * @throws SynapException if that fails
      */
     List<Library.Function> register(Script library, ScriptLimits limits) {
-        List<Library.Function> registered = open(library, limits).sandbox().registered();
-        registered.clear();
         var _ = load(library, true, limits);
-        return List.copyOf(registered);
+        return List.copyOf(Objects.requireNonNull(parts).sandbox().registered());
     }
 
     private int load(Script script, boolean isLibrary, ScriptLimits limits) {
         Parts own = open(script, limits);
         Frame frame = own.frame();
+        own.sandbox().begin(null, 0);
+        own.sandbox().registered().clear();
+        forgetArguments(frame);
         begin(own, Control.NEVER, LOAD_MILLIS_MAX, limits);
         String error = "";
         int index = compiled.size() + 1;
@@ -191,11 +192,20 @@ public final class Interpreter {
             Lua.set(frame.state, GLOBALS);
             return 0;
         }
+        forgetArguments(frame);
         frame.push(call.function());
         Lua.get(frame.state, -2);
         pushList(frame, call.arguments(), Invocation.FIRST_KEY, firstValue);
         pushList(frame, call.arguments(), firstValue, call.arguments().count());
         return 2;
+    }
+
+    private static void forgetArguments(Frame frame) {
+        for (Word each : List.of(Word.KEYS, Word.ARGV)) {
+            frame.push(each);
+            frame.pushNil();
+            Lua.set(frame.state, GLOBALS);
+        }
     }
 
     private static void pushList(Frame frame, RespArguments arguments, int from, int to) {
@@ -266,11 +276,7 @@ public final class Interpreter {
             close();
         } else if (mayBeLarge && control.usedBytes() > Math.min(KEPT_BYTES_MAX, limits.bytesMax() / 2)) {
             // The garbage of one script must not count for the next.
-            for (Word each : List.of(Word.KEYS, Word.ARGV)) {
-                own.frame().push(each);
-                own.frame().pushNil();
-                Lua.set(own.state(), GLOBALS);
-            }
+            forgetArguments(own.frame());
             Lua.collect(own.state(), 2, 0);
         }
         own.frame().out.clear();

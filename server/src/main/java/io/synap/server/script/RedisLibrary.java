@@ -8,7 +8,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,7 +41,7 @@ final class RedisLibrary {
         all.put("redis.status_reply", frame -> reply(frame, false));
     }
 
-    void begin(Host next) {
+    void begin(@Nullable Host next) {
         host = next;
         resp3 = false;
         logged = 0;
@@ -52,10 +51,17 @@ final class RedisLibrary {
         return resp3;
     }
 
+    private Host host() {
+        if (host == null) {
+            throw LuaError.reply("ERR commands cannot be called while a library is loaded");
+        }
+        return host;
+    }
+
     private int call(Frame frame, boolean raises) {
         String error = readCommand(frame);
         if (error == null) {
-            at = Objects.requireNonNull(host).call(command, resp3);
+            at = host().call(command, resp3);
             if (Memory.getByte(at) != '-') {
                 push(frame);
                 return 1;
@@ -73,7 +79,7 @@ final class RedisLibrary {
         if (error != null) {
             throw LuaError.reply(error);
         }
-        at = Objects.requireNonNull(host).check(command);
+        at = host().check(command);
         if (Memory.getByte(at) == '-') {
             throw LuaError.reply(errorLine());
         }

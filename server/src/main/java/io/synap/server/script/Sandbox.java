@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** What scripts can see: {@code sandbox.lua}, and the functions that Java gives it. Confined to the thread of its interpreter. */
 final class Sandbox {
@@ -92,8 +93,8 @@ final class Sandbox {
         }
     }
 
-    /** Forgets what the last script has set. */
-    void begin(Host host, long seed) {
+    /** Forgets what the last script has set. There is no host while code is loaded. */
+    void begin(@Nullable Host host, long seed) {
         redis.begin(host);
         json.reset();
         random = seed;

@@ -182,6 +182,16 @@ class ScriptLimitsTest {
     }
 
     @Test
+    void libraryCannotUseTheClientOrArgumentsOfTheLastScript() throws IOException {
+        eval("return 1");
+        assertThat(other.call("FUNCTION", "LOAD", "#!lua name=x\nloadstring('redis.call(\"ping\")')()"))
+                .contains("while a library is loaded");
+        eval("return 1");
+        assertThat(other.call("FUNCTION", "LOAD", "#!lua name=x\nloadstring('return KEYS')()"))
+                .contains("nonexistent global variable 'KEYS'");
+    }
+
+    @Test
     void longFunctionIsShownAndKilled() throws IOException {
         client.call(
                 "FUNCTION",
