@@ -40,8 +40,8 @@ final class FunctionCommands {
     }
 
     void register(CommandTable table) {
-        table.add("FCALL", call -> run(call, false));
-        table.add("FCALL_RO", call -> run(call, true));
+        table.add("FCALL", ScriptRunner.checked(call -> run(call, false)));
+        table.add("FCALL_RO", ScriptRunner.checked(call -> run(call, true)));
         table.add(
                 "FUNCTION",
                 new Subcommands("FUNCTION")

@@ -18,10 +18,10 @@ final class ScriptCommands {
     }
 
     void register(CommandTable table) {
-        table.add("EVAL", call -> eval(call, false));
-        table.add("EVAL_RO", call -> eval(call, true));
-        table.add("EVALSHA", call -> evalDigest(call, false));
-        table.add("EVALSHA_RO", call -> evalDigest(call, true));
+        table.add("EVAL", ScriptRunner.checked(call -> eval(call, false)));
+        table.add("EVAL_RO", ScriptRunner.checked(call -> eval(call, true)));
+        table.add("EVALSHA", ScriptRunner.checked(call -> evalDigest(call, false)));
+        table.add("EVALSHA_RO", ScriptRunner.checked(call -> evalDigest(call, true)));
         table.add(
                 "SCRIPT",
                 new Subcommands("SCRIPT")

@@ -46,6 +46,18 @@ final class ScriptRunner {
         return interpreter;
     }
 
+    /** Checks the permissions on the declared keys before anything else, as Redis does. */
+    static CommandHandler checked(CommandHandler handler) {
+        return call -> {
+            long last =
+                    call.allowed().isAll() ? 0 : Math.min(call.integerOr(2, 0), call.count() - Invocation.FIRST_KEY);
+            for (int i = 0; i < last; i++) {
+                var _ = call.key(Invocation.FIRST_KEY + i);
+            }
+            handler.execute(call);
+        };
+    }
+
     /** The number of keys of EVAL or FCALL. */
     static int keys(Call call, long count) {
         if (count > call.count() - Invocation.FIRST_KEY) {

@@ -51,6 +51,12 @@ class RedisPermissionTest {
             Map.entry("ZINTERCARD", "1 mine"),
             Map.entry("BITOP", "OR other mine"),
             Map.entry("XADD", "mine * f v"),
+            Map.entry("EVAL", "x 1 mine"),
+            Map.entry("EVAL_RO", "x 1 mine"),
+            Map.entry("EVALSHA", "x 1 mine"),
+            Map.entry("EVALSHA_RO", "x 1 mine"),
+            Map.entry("FCALL", "x 1 mine"),
+            Map.entry("FCALL_RO", "x 1 mine"),
             Map.entry("XTRIM", "mine MAXLEN 1"),
             Map.entry("XPENDING", "mine g"),
             Map.entry("XCLAIM", "mine g c 1 1-1"),
@@ -168,6 +174,20 @@ class RedisPermissionTest {
             }
         }
         assertThat(passed).isEmpty();
+    }
+
+    @Test
+    void aScriptHasThePermissionsOfItsClient() throws IOException {
+        try (RespClient client = client("other")) {
+            assertThat(client.call("EVAL", "return redis.call('set', 'other3', 1)", "0"))
+                    .isEqualTo("OK");
+            assertThat(client.call("EVAL", "return redis.call('get', 'mine')", "0"))
+                    .asString()
+                    .contains("ACL failure in script");
+            assertThat(client.call("EVAL", "return {redis.acl_check_cmd('get', 'mine') and 1 or 0}", "0"))
+                    .isEqualTo(List.of(0L));
+            assertThat(client.call("FUNCTION", "FLUSH")).asString().contains("NOPERM");
+        }
     }
 
     @Test
