@@ -173,11 +173,7 @@ final class Storage implements Stored, AutoCloseable {
             }
             throw new IOException(refused.getMessage(), refused);
         }
-        if (node.leadership() == null
-                && node.role() == Role.PRIMARY
-                && !node.featureLevel().allows(FeatureLevel.MAX)) {
-            node.featureLevel().raise(FeatureLevel.MAX);
-        }
+        node.featureLevel().raiseAtFirstUse();
     }
 
     private static long hashSeed(SynapConfig config, RandomGenerator random) throws IOException {

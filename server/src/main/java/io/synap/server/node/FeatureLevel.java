@@ -6,6 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +26,7 @@ public final class FeatureLevel {
     private static final String RECORD = "feature-level";
 
     private final Records records;
+    private final AtomicBoolean risesAtUse = new AtomicBoolean();
     private volatile int level = 1;
 
     FeatureLevel(Records records) {
@@ -36,11 +38,26 @@ public final class FeatureLevel {
         return wanted <= level;
     }
 
-    /** @throws SynapException FEATURE_NOT_READY if a member of the cluster may not understand the operation */
-    void ensureAllows(long operation) {
-        if (!allows(EncodedOperation.level(operation))) {
+    /**
+     * Called before an operation is executed.
+     *
+     * @throws SynapException FEATURE_NOT_READY if this is a member of a cluster, and another one may not understand the operation
+     */
+    void use(long operation, boolean isMember) {
+        if (allows(EncodedOperation.level(operation))) {
+            return;
+        }
+        if (isMember) {
             throw new SynapException(ErrorCode.FEATURE_NOT_READY);
         }
+        if (risesAtUse.compareAndSet(true, false)) {
+            raise(MAX);
+        }
+    }
+
+    /** For a server without a cluster. Until it stores something of a higher level, an earlier version can still open its data. */
+    public void raiseAtFirstUse() {
+        risesAtUse.set(true);
     }
 
     /** The present level. */
@@ -53,6 +70,7 @@ public final class FeatureLevel {
         records.put(RECORD, Bytes.utf8(Integer.toString(next)), Records.ANY_VERSION)
                 .exceptionally(failed -> {
                     LOG.warn("the feature level stays {}: {}", level, failed.getMessage());
+                    raiseAtFirstUse();
                     return 0L;
                 });
     }

@@ -96,10 +96,7 @@ public abstract sealed class ShardReader permits ShardHolder {
     }
 
     final void ensureLevel(long operation) {
-        // A server without a cluster raises the level when it starts.
-        if (node.leadership() != null) {
-            node.featureLevel().ensureAllows(operation);
-        }
+        node.featureLevel().use(operation, node.leadership() != null);
     }
 
     final void stamp(OperationBatch batch) {

@@ -14,6 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import redis.clients.jedis.Jedis;
 
 /** Data that a later version has written is not used. */
 @Timeout(120)
@@ -34,7 +35,11 @@ class FeatureLevelTest {
     void aLevelThatIsNotUnderstoodStopsTheServer() throws IOException {
         SynapServer server = start();
         FeatureLevel level = server.storage().node().featureLevel();
-        assertThat(level.allows(FeatureLevel.MAX)).isTrue();
+        assertThat(level.get()).isEqualTo(1);
+        try (Jedis client = new Jedis("127.0.0.1", server.respPort())) {
+            client.sadd("s", "a");
+        }
+        Eventually.until(() -> level.allows(FeatureLevel.MAX));
         assertThat(level.allows(FeatureLevel.MAX + 1)).isFalse();
         level.raise(FeatureLevel.MAX + 1);
         Eventually.until(server::failed);
