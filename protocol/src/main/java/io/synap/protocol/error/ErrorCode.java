@@ -54,6 +54,7 @@ public enum ErrorCode {
     NAN_OR_INFINITY(Kind.REJECTED, 409, "ERR", "increment would produce NaN or Infinity"),
     OFFSET_OUT_OF_RANGE(Kind.REJECTED, 400, "ERR", "offset is out of range"),
     KEY_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such key"),
+    SCRIPT_NOT_FOUND(Kind.REJECTED, 404, "NOSCRIPT", "No matching script. Please use EVAL."),
     KEY_EXISTS(Kind.REJECTED, 409, "ERR", "target key exists"),
     CONDITION_FAILED(Kind.REJECTED, 412, "ERR", "the condition of the write is not met"),
     VERSION_MISMATCH(Kind.REJECTED, 412, "VERSIONMISMATCH", "the key has another version"),

@@ -14,6 +14,7 @@ import io.synap.server.node.SessionRequest;
 import io.synap.server.node.SyncGate;
 import io.synap.server.tracing.Tracing;
 import java.util.concurrent.Executor;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Executes commands on one event loop, for every transport but the Redis protocol. Confined to that loop. */
@@ -26,6 +27,7 @@ public final class CommandLoop {
     private final ReplyRunner runner;
     private final CommandRegistry commands;
     private final Tracing tracing;
+    private BiPredicate<CommandSpec, CommandCall> queue = (_, _) -> false;
 
     /**
      * @param timers schedules timeouts
@@ -68,7 +70,19 @@ public final class CommandLoop {
             throw commands.unknown(name);
         }
         enter(reply, command.spec(), command.counter(), session);
-        command.handler().handle(call);
+        if (!queue.test(command.spec(), call)) {
+            command.handler().handle(call);
+        }
+    }
+
+    /** Sets what takes the commands that belong to a transaction, and answers them. It returns false for all others. */
+    public void queueBy(BiPredicate<CommandSpec, CommandCall> transactions) {
+        queue = transactions;
+    }
+
+    /** The reply whose handler is being called. */
+    public PendingReply current() {
+        return runner.running();
     }
 
     /** As {@link #execute(PendingReply, String, SessionRequest, CommandCall)}, with a handler that only a subscription has. */

@@ -27,7 +27,7 @@ final class LongPoll {
             Executor loop, Waiters waiters, Family.Kind kind, List<byte[]> names, PendingReply reply, Attempt attempt) {
         this.attempt = attempt;
         this.reply = reply;
-        this.waiter = waiters.add(kind, names, loop, this::tryNow);
+        this.waiter = waiters.add(kind, 0, reply.isOnSortedSets(), names, loop, this::tryNow);
     }
 
     /** Starts to wait. The reply may be complete immediately. */

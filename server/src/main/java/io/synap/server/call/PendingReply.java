@@ -4,6 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.server.command.AccessControl;
 import io.synap.server.command.AllowedNames;
 import io.synap.server.command.CommandSpec;
+import io.synap.server.command.Family;
 import io.synap.server.logging.LoggedRequest;
 import io.synap.server.node.SessionRequest;
 import io.synap.server.quota.RequestClass;
@@ -51,6 +52,10 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
         counter = commandCounter;
     }
 
+    public final @Nullable SessionRequest session() {
+        return session;
+    }
+
     /** The trace context that the client has sent, not checked; null for none. */
     protected @Nullable String sentTraceparent() {
         return null;
@@ -80,6 +85,11 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     final boolean writes() {
         CommandSpec known = command;
         return known != null && known.writes();
+    }
+
+    final boolean isOnSortedSets() {
+        CommandSpec known = command;
+        return known != null && known.family() == Family.SORTED_SET;
     }
 
     /** Whether it asks how this server is. Such a reply shows no data, and is needed most when the log is stuck. */

@@ -1,6 +1,8 @@
 package io.synap.server.call;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.command.AccessControl;
 import io.synap.server.node.Access;
 import java.util.List;
@@ -11,6 +13,9 @@ import java.util.concurrent.CompletableFuture;
  * the name of the command.
  */
 public interface RedisCommands {
+    /** The most values that a result can have, because it is written in one turn of the event loop. Each list counts too. */
+    int VALUES_MAX = 300_000;
+
     /** Creates them for an event loop. Thread-safe. */
     interface Source {
         /** @param replyBytesMax a longer reply is the error REPLY_TOO_LARGE */
@@ -22,11 +27,24 @@ public interface RedisCommands {
      *
      * @return the reply in RESP3. It is complete unless the command continues in later turns of the event loop, which it never does
      *     in a unit
-     * @throws io.synap.protocol.error.SynapException if the command is refused in this turn
+     * @throws SynapException if the command is refused in this turn
      * @throws LogFull if nothing has happened, because the log has no space
      */
     CompletableFuture<byte[]> execute(List<byte[]> arguments, AccessControl.Client client);
 
     /** The arguments of a command that are keys. */
     List<byte[]> keys(List<byte[]> arguments);
+
+    int cachedScripts();
+
+    static SynapException tooManyValues() {
+        return new SynapException(
+                ErrorCode.REPLY_TOO_LARGE, "a result has at most " + VALUES_MAX + " values; ask for less, or scan");
+    }
+
+    /** The error for a write whose result cannot be returned. It must not say that nothing has happened. */
+    static SynapException resultLost(SynapException reason) {
+        return new SynapException(
+                ErrorCode.RESULT_FORGOTTEN, "the command may have been executed, but " + reason.getMessage());
+    }
 }

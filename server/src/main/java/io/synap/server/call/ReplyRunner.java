@@ -18,9 +18,11 @@ import io.synap.server.node.SyncGate;
 import io.synap.server.socket.TimeSlices;
 import io.synap.server.tracing.RequestSpan;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +47,7 @@ public final class ReplyRunner {
     private final ReplicaGate replicas;
     private final LogFullQueue waiting;
     private boolean inBatch;
+    private @Nullable PendingReply running;
 
     ReplyRunner(
             EventExecutor timers,
@@ -87,6 +90,7 @@ public final class ReplyRunner {
         tick();
         access.beginCommand();
         try (var _ = LogContext.of(reply)) {
+            running = reply;
             reply.handle();
         } catch (LogFull full) {
             if (waits(reply, this::runAgain)) {
@@ -103,11 +107,16 @@ public final class ReplyRunner {
         } catch (RuntimeException wrong) {
             fail(reply, wrong);
         } finally {
+            running = null;
             access.within(null);
         }
         if (!reply.isDeferred()) {
             complete(reply);
         }
+    }
+
+    PendingReply running() {
+        return Objects.requireNonNull(running);
     }
 
     /** Lets another group answer; false if that is impossible. The reply is an error then. */

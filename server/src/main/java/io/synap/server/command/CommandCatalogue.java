@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #ALL}: it stays the same while the process lives, for counters in plain arrays.
  */
 public final class CommandCatalogue {
-    public static final List<CommandSpec> ALL = Stream.of(
+    public static final List<CommandSpec> ALL = RowCatalogue.after(Stream.of(
                     KeyCatalogue.ALL,
                     HashCatalogue.ALL,
                     SetCatalogue.ALL,
@@ -29,12 +29,21 @@ public final class CommandCatalogue {
                     AccountCatalogue.ALL,
                     LogCatalogue.ALL)
             .flatMap(List::stream)
-            .toList();
+            .toList());
 
     private static final Map<String, CommandSpec> BY_NAME =
             ALL.stream().collect(Collectors.toUnmodifiableMap(CommandSpec::name, Function.identity()));
 
+    private static final Map<String, CommandSpec> BY_REDIS_NAME = ALL.stream()
+            .filter(spec -> !spec.redisName().isEmpty())
+            .collect(Collectors.toUnmodifiableMap(CommandSpec::redisName, Function.identity()));
+
     private CommandCatalogue() {}
+
+    /** The command with that name of the Redis protocol, in upper case; null when there is none. */
+    public static @Nullable CommandSpec ofRedis(String redisName) {
+        return BY_REDIS_NAME.get(redisName);
+    }
 
     /** The command of that name; null when there is none. */
     public static @Nullable CommandSpec find(String name) {

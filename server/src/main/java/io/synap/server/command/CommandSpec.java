@@ -63,7 +63,15 @@ public final class CommandSpec {
     }
 
     private CommandSpec with(Consumer<CommandSpec> change) {
-        CommandSpec copy = new CommandSpec(name, family, permission, summary, flags);
+        return with(name, change);
+    }
+
+    CommandSpec renamed(String otherName) {
+        return with(otherName, _ -> {});
+    }
+
+    private CommandSpec with(String ownName, Consumer<CommandSpec> change) {
+        CommandSpec copy = new CommandSpec(ownName, family, permission, summary, flags);
         copy.named = named;
         copy.redisName = redisName;
         copy.arity = arity;
@@ -380,7 +388,8 @@ public final class CommandSpec {
     public Shape arguments(String path) {
         List<String> all = new ArrayList<>();
         names.forEach(name -> all.add(name.argument()));
-        return Shape.ofStrings(all).and(takes).without(field -> {
+        return Shape.ofStrings(all).and(takes).without(each -> {
+            String field = each.name();
             String variable = field.endsWith("_id") ? field.substring(0, field.length() - 3) : field;
             return path.contains("{" + field + "}") || path.contains("{" + variable + "}");
         });

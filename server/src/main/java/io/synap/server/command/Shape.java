@@ -64,9 +64,8 @@ public final class Shape {
     }
 
     /** The other fields. */
-    Shape without(Predicate<String> left) {
-        return new Shape(
-                fields.stream().filter(field -> !left.test(field.name())).toList(), others);
+    public Shape without(Predicate<Field> left) {
+        return new Shape(fields.stream().filter(field -> !left.test(field)).toList(), others);
     }
 
     /** It also knows every name of the form {@code field__operator} or {@code attributes.NAME}. */

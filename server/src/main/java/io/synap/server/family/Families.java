@@ -7,6 +7,7 @@ import io.synap.server.call.LivePath;
 import io.synap.server.call.SubscriptionCommands;
 import io.synap.server.call.account.AccountFamily;
 import io.synap.server.call.account.ConnectionLogin;
+import io.synap.server.call.collection.CollectionFamily;
 import io.synap.server.call.feed.FeedFamily;
 import io.synap.server.call.kv.KvFamily;
 import io.synap.server.call.logs.LogCalls;
@@ -34,6 +35,7 @@ public final class Families {
     private final SystemCommands system;
     private final AccountFamily accounts;
     private final KvFamily kv;
+    private final CollectionFamily collections;
     private final StreamFamily streams;
     private final TopicFamily topics;
     private final QueueFamily queues;
@@ -57,6 +59,7 @@ public final class Families {
                 setup.admin(),
                 setup.node().newRandom(),
                 commands);
+        collections = new CollectionFamily(loop, setup.limits(), setup.collections());
         StreamCommands rooms =
                 new StreamCommands(access, setup.streams().eventBytesMax()).onAppended(metrics.appends());
         TopicCommands topicCommands = new TopicCommands(access, setup.topics()).onAppended(metrics.appends());
@@ -124,6 +127,10 @@ public final class Families {
 
     public KvFamily kv() {
         return kv;
+    }
+
+    public CollectionFamily collections() {
+        return collections;
     }
 
     public QueueFamily queues() {

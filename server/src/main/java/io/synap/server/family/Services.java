@@ -2,7 +2,7 @@ package io.synap.server.family;
 
 import io.synap.server.account.Accounts;
 import io.synap.server.call.CallLimits;
-import io.synap.server.call.RedisCommands;
+import io.synap.server.call.collection.CollectionFamily;
 import io.synap.server.call.logs.LogService;
 import io.synap.server.call.pubsub.ChannelLimits;
 import io.synap.server.call.stream.LiveRooms;
@@ -33,7 +33,7 @@ import io.synap.server.topic.TopicLimits;
  * @param clients the connections over HTTP
  * @param accounts users, API keys and roles
  * @param reports is told the results of long operations of log analysis
- * @param redis the handlers of collections and scripts
+ * @param collections the handlers of collections and scripts, and the open transactions
  */
 public record Services(
         Node node,
@@ -52,4 +52,4 @@ public record Services(
         Accounts accounts,
         LogService logs,
         Completions.Reports reports,
-        RedisCommands.Source redis) {}
+        CollectionFamily.Shared collections) {}

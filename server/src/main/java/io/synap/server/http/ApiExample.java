@@ -37,6 +37,7 @@ record ApiExample(
     /** In the order of the document. */
     static final List<String> FILES = Stream.of(
                     "keys",
+                    "collections",
                     "queues",
                     "rooms",
                     "logs",
@@ -53,7 +54,8 @@ record ApiExample(
                     "mcp",
                     "replication",
                     "cluster",
-                    "published")
+                    "published",
+                    "published-collections")
             .map(name -> "examples-" + name)
             .toList();
 

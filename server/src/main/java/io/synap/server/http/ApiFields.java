@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 final class ApiFields {
     private static final List<String> FILES = List.of(
             "fields",
+            "fields-collections",
             "fields-messages",
             "fields-logs",
             "fields-log-assistant",

@@ -12,6 +12,7 @@ final class HttpRoutes {
     static List<Route> of(CommandLoop loop, Families families) {
         List<Route> routes = new ArrayList<>();
         routes.addAll(KvRoutes.of(families.kv()));
+        routes.addAll(CollectionRoutes.of(families.collections().rows()));
         routes.addAll(StreamRoutes.of(families.streams()));
         routes.addAll(QueueRoutes.of(families.queues()));
         routes.addAll(TopicRoutes.of(families.topics(), loop.commands()));

@@ -11,6 +11,7 @@ import io.synap.replication.log.LogRoom;
 import io.synap.replication.log.OperationLog;
 import io.synap.server.account.Accounts;
 import io.synap.server.call.CallLimits;
+import io.synap.server.call.collection.CollectionFamily;
 import io.synap.server.call.logs.LogService;
 import io.synap.server.call.stream.LiveRooms;
 import io.synap.server.call.system.Admin;
@@ -132,7 +133,7 @@ final class HttpWiring implements Admin {
                 accounts,
                 logs,
                 completions::ended,
-                resp.commands());
+                new CollectionFamily.Shared(resp.commands()));
     }
 
     HttpEdge.Setup setup(Services services, ListenerTls tls, PeerTls peers, Tracing tracing) {

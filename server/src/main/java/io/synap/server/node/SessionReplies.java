@@ -47,6 +47,8 @@ public final class SessionReplies {
                 return work.get();
             }
             long probe = operation(request, command, new byte[0]);
+            // A cluster that cannot log the reply yet refuses the request before its changes.
+            access.stamp(probe);
             Standing standing = access.shard(index).sessions().standing(probe);
             if (standing != Standing.NEW) {
                 return recall(index, probe, standing, command);

@@ -381,6 +381,8 @@ final class Call implements Request {
     public void stream(Elements elements) {
         if (hasConnection() && !atomic) {
             reply.append(new ReplyPart.Streamed(elements, loop.newReply(reply.isResp3())));
+        } else if (!atomic) {
+            LocalCaller.writeLimited(elements, reply);
         } else {
             elements.writeAll(reply);
         }

@@ -4,6 +4,8 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.call.LogFull;
+import io.synap.server.call.RedisCommands;
+import io.synap.server.collection.Elements;
 import io.synap.server.node.Access;
 import io.synap.server.node.RequestMemory;
 import io.synap.server.node.ShardAwayException;
@@ -24,6 +26,7 @@ final class LocalCaller implements Caller {
     private final CompletableFuture<byte[]> result = new CompletableFuture<>();
     private @Nullable Progress progress;
     private @Nullable Suspension suspension;
+    private boolean writes;
     private boolean awaitsLog;
     private boolean hasBegun;
     /** The memory of requests that it has taken for a reply that is being collected. */
@@ -53,8 +56,9 @@ final class LocalCaller implements Caller {
         RespArguments parsed = commands.parse(arguments);
         Command command = commands.find(parsed);
         Call call = loop.call();
+        writes = command.writes();
         Reply reply = beginReply();
-        awaitsLog = command.writes() && !access.hasLogSpace(CommandDispatcher.logBytes(parsed));
+        awaitsLog = writes && !access.hasLogSpace(CommandDispatcher.logBytes(parsed));
         try {
             call.begin(this, parsed, command);
             if (!awaitsLog) {
@@ -79,6 +83,17 @@ final class LocalCaller implements Caller {
     private void leave() {
         access.select(0);
         access.rooms().actFor(Rights.NONE);
+    }
+
+    /** Writes a long reply at once, and gives up as soon as no result could have it. */
+    static void writeLimited(Elements elements, Reply reply) {
+        try (elements) {
+            for (int count = 0; elements.writeNext(reply); count++) {
+                if (count > RedisCommands.VALUES_MAX) {
+                    throw RedisCommands.tooManyValues();
+                }
+            }
+        }
     }
 
     private Reply beginReply() {
@@ -150,7 +165,11 @@ final class LocalCaller implements Caller {
             // The earlier slices may have changed something.
             return new SynapException(ErrorCode.SHARD_MOVING);
         }
-        return cause instanceof BufferLimitException ? new SynapException(ErrorCode.REPLY_TOO_LARGE) : cause;
+        RuntimeException known =
+                cause instanceof BufferLimitException ? new SynapException(ErrorCode.REPLY_TOO_LARGE) : cause;
+        return writes && known instanceof SynapException error && error.code() == ErrorCode.REPLY_TOO_LARGE
+                ? RedisCommands.resultLost(error)
+                : known;
     }
 
     @Override

@@ -47,6 +47,11 @@ final class LocalCommands implements RedisCommands {
         return keys;
     }
 
+    @Override
+    public int cachedScripts() {
+        return loop.shared().scripts().cache().count();
+    }
+
     int replyBytesMax() {
         return replyBytesMax;
     }

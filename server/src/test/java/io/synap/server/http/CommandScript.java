@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.value.JsonInput;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * At least one call of every command, with valid arguments, in an order in which most of them succeed. Those on the
@@ -214,7 +215,10 @@ final class CommandScript {
 
     /** One call in each line: the name of the command, and its payload with ' for ". */
     static List<String> lines() {
-        return SCRIPT.strip().lines().toList();
+        return Stream.concat(
+                        CollectionScript.lines().stream().map(CollectionScript.Line::request),
+                        SCRIPT.strip().lines())
+                .toList();
     }
 
     /** The commands of log analysis are in {@link LogCallsTest}, because its worker writes at times of its own. */

@@ -123,6 +123,30 @@ class PermissionMatrixTest {
     }
 
     @Test
+    void aCommandWithinAnotherNeedsItsOwnPermissions() {
+        String own = "{'command':'kv.set','payload':{'key':'other12','value':'x'}}";
+        for (String line : List.of(
+                "redis.call {'args':['LPUSH','secret12','x']}",
+                "redis.call {'args':['FLUSHALL']}",
+                "redis.call_ro {'args':['SUNION','other12','secret12']}",
+                "transaction.run {'commands':[" + own + "],'watch':{'secret12':0}}",
+                "transaction.run {'commands':[" + own + ",{'command':'hash.len','payload':{'key':'secret12'}}]}",
+                "transaction.run {'commands':[" + own + ",{'command':'kv.mset','payload':{'pairs':[['secret12',1]]}}]}",
+                "transaction.run {'commands':[" + own
+                        + ",{'command':'redis.call','payload':{'args':['GET','secret12']}}]}")) {
+            assertThat(code(other, CommandScript.Call.of(line))).as(line).isEqualTo("NO_PERMISSION");
+        }
+        assertThat(result(other, "kv.exists {'key':'other12'}").path("exists").asBoolean())
+                .isFalse();
+        assertThat(code(other, CommandScript.Call.of("transaction.multi {'client_id':'c12'}")))
+                .isEmpty();
+        assertThat(code(right, CommandScript.Call.of("transaction.discard {'client_id':'c12'}")))
+                .isEqualTo("INVALID_ARGUMENT");
+        assertThat(code(other, CommandScript.Call.of("transaction.discard {'client_id':'c12'}")))
+                .isEmpty();
+    }
+
+    @Test
     void aGrantOnTheServerTakesNoPattern() {
         String create = "auth.token {'username':'visitor','permissions':[{'resource':'admin:mine*','actions':['*']}]}";
 

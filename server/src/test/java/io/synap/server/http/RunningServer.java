@@ -13,6 +13,7 @@ import io.synap.server.TestLoops;
 import io.synap.server.account.TestAccounts;
 import io.synap.server.call.CallLimits;
 import io.synap.server.call.CallMetrics;
+import io.synap.server.call.collection.CollectionFamily;
 import io.synap.server.call.pubsub.ChannelLimits;
 import io.synap.server.call.stream.LiveRooms;
 import io.synap.server.call.system.Admin;
@@ -272,7 +273,7 @@ final class RunningServer implements AutoCloseable {
                 TestAccounts.of(node),
                 logs.service(),
                 (by, subject, data, error) -> {},
-                RespTestServer.commands(node, control, pubSub));
+                new CollectionFamily.Shared(RespTestServer.commands(node, control, pubSub)));
     }
 
     static Engine newEngine() {

@@ -120,6 +120,11 @@ final class SessionRepeatsTest {
             asked.add(parts[1].substring(0, parts[1].indexOf(' ')));
         }
         assertThat(wrong).isEmpty();
+        // CollectionCallsTest repeats these.
+        CollectionScript.lines().stream()
+                .map(CollectionScript.Line::command)
+                .filter(inSessions()::contains)
+                .forEach(asked::add);
         assertThat(asked).isEqualTo(inSessions());
     }
 

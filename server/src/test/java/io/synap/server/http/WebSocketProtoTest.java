@@ -187,7 +187,8 @@ final class WebSocketProtoTest {
                 JsonNode got = proto.ask(request[0], payload);
                 asked.add(request[0]);
                 CommandSpec spec = CommandCatalogue.find(request[0]);
-                if (spec != null && !expected.asText().equals("INVALID_ARGUMENT")) {
+                // A command in a transaction has its result later.
+                if (spec != null && !expected.asText().equals("INVALID_ARGUMENT") && !expected.has("queued")) {
                     wrong.addAll(Contract.differences(spec, payload, expected));
                 }
                 succeeded += expected.isTextual() && expected.textValue().matches("[A-Z_]{6,}") ? 0 : 1;

@@ -1,0 +1,311 @@
+package io.synap.server.call.collection;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.engine.kv.Entry;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.table.CommandRow;
+import io.synap.protocol.table.CommandRows;
+import io.synap.server.call.CallLimits;
+import io.synap.server.call.CommandCall;
+import io.synap.server.call.CommandLoop;
+import io.synap.server.call.CommandRegistry;
+import io.synap.server.call.LogFull;
+import io.synap.server.call.RedisCommands;
+import io.synap.server.call.collection.OpenTransactions.Owner;
+import io.synap.server.call.collection.OpenTransactions.Step;
+import io.synap.server.call.collection.OpenTransactions.Watched;
+import io.synap.server.command.AllowedNames;
+import io.synap.server.command.CommandSpec;
+import io.synap.server.command.Resource;
+import io.synap.server.command.Retry;
+import io.synap.server.node.Access;
+import io.synap.server.node.SessionReplies;
+import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.ShardBusyException;
+import io.synap.server.security.Domain;
+import io.synap.server.security.Permission;
+import io.synap.server.value.Fields;
+import io.synap.server.value.JsonOutput;
+import io.synap.server.value.NativeText;
+import io.synap.server.value.ValueOutput;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The commands {@code transaction.*}. A transaction calls the usual handlers of its commands within one unit. Confined to one event loop. */
+final class TransactionCalls {
+    private static final String CLIENT = "client_id";
+    private static final int CLIENT_CHARS_MAX = 256;
+
+    /** The results are written while the shards are held. */
+    private static final int RESULTS_BYTES_MAX = 8 << 20;
+
+    private final CommandLoop loop;
+    private final Access access;
+    private final CallLimits limits;
+    private final RowCalls rows;
+    private final OpenTransactions open;
+    private final NativeText scratch = new NativeText();
+
+    /** A command that was checked. */
+    private record Planned(CommandRegistry.Entry command, Fields payload, long shards) {}
+
+    TransactionCalls(CommandLoop loop, CallLimits limits, RowCalls rows, OpenTransactions open) {
+        this.loop = loop;
+        this.access = loop.access();
+        this.limits = limits;
+        this.rows = rows;
+        this.open = open;
+    }
+
+    void register() {
+        loop.commands()
+                .add("transaction.run", this::run)
+                .add("transaction.exec", this::exec)
+                .add("transaction.watch", this::watch)
+                .add("transaction.multi", call -> {
+                    open.begin(owner(call), access.now());
+                    done(call, "Transaction started").endObject();
+                })
+                .add("transaction.discard", call -> {
+                    open.discard(owner(call), access.now());
+                    done(call, "Transaction discarded").endObject();
+                })
+                .add("transaction.unwatch", call -> {
+                    open.unwatch(owner(call), access.now());
+                    done(call, "Keys unwatched").endObject();
+                });
+        loop.queueBy((spec, call) -> open.hasAny() && queue(spec, call));
+    }
+
+    private static Owner owner(CommandCall call) {
+        String client = call.payload().textOrNull(CLIENT);
+        if (client != null && client.length() > CLIENT_CHARS_MAX) {
+            throw Fields.invalid("'" + CLIENT + "' has at most " + CLIENT_CHARS_MAX + " characters");
+        }
+        return new Owner(call.identity(), client == null ? "" : client);
+    }
+
+    private static ValueOutput done(CommandCall call, String message) {
+        return call.out()
+                .beginObject()
+                .name("success")
+                .flag(true)
+                .name("message")
+                .text(message);
+    }
+
+    /** Queues a write whose client has a transaction; false if the command is executed as usual. */
+    private boolean queue(CommandSpec spec, CommandCall call) {
+        JsonNode client = spec.writes() && !spec.name().startsWith("transaction.")
+                ? call.payload().find(CLIENT)
+                : null;
+        if (client == null || !client.isTextual()) {
+            return false;
+        }
+        Owner owner = new Owner(call.identity(), client.textValue());
+        if (!open.queues(owner, access.now())) {
+            return false;
+        }
+        ObjectNode payload = JsonNodeFactory.instance.objectNode();
+        call.payload().names().forEach(name -> payload.set(name, call.payload().any(name)));
+        Step step = new Step(spec.name(), payload);
+        try {
+            if (loop.current().session() != null) {
+                throw new SynapException(ErrorCode.NOT_SUPPORTED, "a queued command cannot have a number");
+            }
+            var _ = plan(step, false);
+        } catch (SynapException refused) {
+            open.fail(owner, spec.name() + " was refused");
+            throw refused;
+        }
+        open.add(owner, step, limits.batchMax(), access.now());
+        call.out()
+                .beginObject()
+                .name("success")
+                .flag(true)
+                .name("queued")
+                .flag(true)
+                .endObject();
+        return true;
+    }
+
+    private void watch(CommandCall call) {
+        List<String> keys = call.payload().texts("keys", limits.batchMax());
+        List<Watched> watched = new ArrayList<>();
+        ValueOutput out = done(call, "Keys watched").name("versions").beginObject();
+        for (String key : keys.stream().distinct().toList()) {
+            call.allowed().require(scratch.set(key));
+            byte[] name = scratch.toArray();
+            watched.add(new Watched(name, version(name)));
+            out.name(key).number(watched.getLast().version());
+        }
+        out.endObject().endObject();
+        if (call.payload().has(CLIENT)) {
+            open.watch(owner(call), watched, limits.batchMax(), access.now());
+        }
+    }
+
+    private long version(byte[] key) {
+        try {
+            long entry = access.peekEntry(scratch.set(key).address(), key.length);
+            return entry == 0 ? 0 : Entry.version(entry);
+        } finally {
+            access.close();
+        }
+    }
+
+    private void run(CommandCall call) {
+        Fields payload = call.payload();
+        List<Step> steps = new ArrayList<>();
+        for (JsonNode each : payload.array("commands", limits.batchMax())) {
+            Fields command = Fields.of(each);
+            steps.add(new Step(command.text("command"), each.path("payload")));
+        }
+        List<Watched> watched = new ArrayList<>();
+        Fields versions = payload.object("watch");
+        for (String key : versions.names()) {
+            if (watched.size() == limits.batchMax()) {
+                throw Fields.invalid("field 'watch' holds more than " + limits.batchMax() + " elements");
+            }
+            long version = RowArguments.integer("watch", versions.any(key));
+            call.identity().rights().require(Domain.KV, Permission.READ, scratch.set(key));
+            watched.add(new Watched(scratch.toArray(), version));
+        }
+        execute(call, steps, watched, true);
+    }
+
+    private void exec(CommandCall call) {
+        Owner owner = owner(call);
+        OpenTransactions.Open own = open.take(owner, access.now());
+        try {
+            execute(call, own.steps, own.watched, false);
+        } catch (LogFull | ShardBusyException later) {
+            open.giveBack(owner, own);
+            throw later;
+        } catch (ShardAwayException away) {
+            throw new SynapException(
+                    ErrorCode.NOT_SUPPORTED, "another group of the cluster serves the keys; use transaction.run");
+        }
+    }
+
+    /** @param counts whether the commands have not passed the rules of access control yet */
+    private void execute(CommandCall call, List<Step> steps, List<Watched> watched, boolean counts) {
+        long bytes = steps.stream()
+                .mapToLong(step -> OpenTransactions.bytesOf(step.payload()))
+                .sum();
+        if (!access.hasLogSpace(bytes + SessionReplies.LOG_BYTES)) {
+            throw new LogFull();
+        }
+        List<Planned> planned = steps.stream().map(step -> plan(step, counts)).toList();
+        long shards = rows.shards(watched.stream().map(Watched::key).toList());
+        for (Planned each : planned) {
+            shards |= each.shards();
+        }
+        call.out().verbatim(rows.sessions().once(loop.current().session(), "transaction", shards, false, () -> {
+            JsonOutput out = new JsonOutput(256);
+            boolean unchanged = watched.stream().allMatch(each -> version(each.key()) == each.version());
+            out.beginObject().name("success").flag(unchanged);
+            if (unchanged) {
+                out.name("results").beginArray();
+                planned.forEach(each -> execute(call, each, out));
+                out.endArray();
+            } else {
+                out.name("aborted").flag(true).name("message").text("a watched key has changed");
+            }
+            return out.endObject().toArray();
+        }));
+    }
+
+    /** As in Redis, a command that fails does not stop the others. */
+    private void execute(CommandCall call, Planned planned, JsonOutput out) {
+        CommandSpec spec = planned.command().spec();
+        AllowedNames allowed = AllowedNames.of(spec, call.identity().rights());
+        StepCall step = new StepCall(call, allowed, planned.payload(), out, RESULTS_BYTES_MAX);
+        int size = out.size();
+        try {
+            if (spec.writes()) {
+                access.ensureUnitRoom();
+            }
+            planned.command().handler().handle(step);
+            step.ensureRoom(0);
+        } catch (SynapException wrong) {
+            SynapException shown = wrong.code() == ErrorCode.REPLY_TOO_LARGE && spec.writes()
+                    ? RedisCommands.resultLost(wrong)
+                    : wrong;
+            if (wrong.code() == ErrorCode.NO_PERMISSION) {
+                call.identity().refused(spec.name(), loop.current().who().host(), wrong);
+            }
+            out.truncate(size);
+            out.beginObject().name("error").text(String.valueOf(shown.getMessage()));
+            out.name("code").text(shown.code().name()).endObject();
+        }
+    }
+
+    /** Checks what is known of a command before its execution: its name, its rights and, for a row, its fields. */
+    private Planned plan(Step step, boolean counts) {
+        CommandRegistry.Entry command = loop.commands().find(step.command());
+        if (command == null) {
+            throw loop.commands().unknown(step.command());
+        }
+        CommandSpec spec = command.spec();
+        boolean isOnKeys = spec.domain() == Domain.KV && !spec.names().isEmpty();
+        boolean isGeneral = RowCalls.GENERAL.contains(spec.name());
+        if (!(isOnKeys || isGeneral || spec.retry() == Retry.IN_SESSION)
+                || spec.name().startsWith("transaction.")) {
+            throw notInTransactions(spec.name());
+        }
+        Fields payload = Fields.of(step.payload());
+        CommandRow row = CommandRows.find(spec.name());
+        List<byte[]> names;
+        if (isGeneral) {
+            List<byte[]> arguments = rows.generalArguments(payload);
+            spec = RowCalls.generalSpec(spec, arguments);
+            if (RowCalls.isApart(spec)) {
+                throw notInTransactions(spec.redisName());
+            }
+            names = rows.redis().keys(arguments);
+        } else {
+            names = row == null
+                    ? names(spec, payload)
+                    : rows.arguments(row, payload).keys();
+        }
+        if (counts) {
+            loop.control().check(spec, loop.current());
+        } else {
+            loop.control().checkAgain(spec, loop.current());
+        }
+        AllowedNames allowed = AllowedNames.of(spec, loop.current().identity().rights());
+        names.forEach(name -> allowed.require(scratch.set(name)));
+        return new Planned(command, payload, rows.shards(names));
+    }
+
+    private static SynapException notInTransactions(String name) {
+        return new SynapException(ErrorCode.NOT_SUPPORTED, "'" + name + "' cannot be part of a transaction");
+    }
+
+    /** The keys, queues and rooms of a command. A field has one, a list of them, or pairs of keys and values in any form. */
+    private List<byte[]> names(CommandSpec spec, Fields payload) {
+        List<byte[]> names = new ArrayList<>();
+        for (CommandSpec.Name name : spec.names()) {
+            JsonNode node = payload.find(name.argument());
+            if (node == null
+                    || node.isNull()
+                    || (name.resource() == Resource.GROUP && spec.names().size() > 1)) {
+                continue;
+            }
+            if (node.isObject()) {
+                node.fieldNames()
+                        .forEachRemaining(key -> names.add(scratch.set(key).toArray()));
+                continue;
+            }
+            for (JsonNode each : node.isArray() ? node : List.of(node)) {
+                JsonNode key = each.isObject() ? each.path("key") : each.isArray() ? each.path(0) : each;
+                names.add(RowArguments.text(name.argument(), key, scratch));
+            }
+        }
+        return names;
+    }
+}

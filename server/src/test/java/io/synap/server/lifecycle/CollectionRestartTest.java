@@ -1,0 +1,78 @@
+package io.synap.server.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.client.ClientOptions;
+import io.synap.client.SynapClient;
+import io.synap.client.wire.Arguments;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.SessionId;
+import io.synap.replication.log.LogFollower;
+import io.synap.replication.log.OperationLog;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.http.SessionSpeaker;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Named commands on collections, in a whole server without a port for the Redis protocol. */
+class CollectionRestartTest {
+    private static final String TRANSACTION = "transaction.run {'commands':["
+        + "{'command':'list.rpush','payload':{'key':'l','values':['a','b']}},{'command':'kv.incr','payload':{'key':'n'}}]}";
+
+    @Test
+    void aRequestIsOneRecordAndIsExecutedOnceAcrossRestarts(@TempDir Path folder) throws IOException {
+        SynapConfig config = SynapConfig.load(
+                null,
+                Map.of(),
+                List.of(
+                        "persistence.dir=" + folder,
+                        "persistence.fsync=always",
+                        "http.port=0",
+                        "resp.enabled=false",
+                        "server.event_loops=1"));
+        // The second start reads the log, and the third a snapshot.
+        for (int start = 1; start <= 3; start++) {
+            SynapServer server = TestServer.start(config);
+            int port = Integer.parseInt(server.describe().replaceFirst(".*http=\\S+:(\\d+).*", "$1"));
+            try (SessionSpeaker speaker = SessionSpeaker.byProtobuf(port, new SessionId(1, 1));
+                    SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
+                assertThat(speaker.ask(1, 1, TRANSACTION)).contains("[{'length':2,'key':'l'},{'value':1,");
+                assertThat(speaker.ask(2, 1, "list.lpop {'key':'l'}")).contains("['a']");
+                assertThat(embedded.command("list.range", new Arguments().text("key", "l"))
+                                .toCompletableFuture()
+                                .join()
+                                .toString())
+                        .contains("elements=[Text[value=b]]");
+                if (start == 2) {
+                    assertThat(recordsWithReplies(TestServer.log(server))).containsExactly(3, 2);
+                    var _ = Objects.requireNonNull(server.storage().persistence())
+                            .snapshots()
+                            .snapshotNow()
+                            .join();
+                }
+            } finally {
+                server.close();
+            }
+        }
+    }
+
+    /** The number of operations in each record that has a reply. */
+    private static List<Integer> recordsWithReplies(OperationLog log) throws IOException {
+        List<Integer> sizes = new ArrayList<>();
+        try (LogFollower follower = log.follow(log.oldest())) {
+            while (follower.next(log.readableEnd())) {
+                if (EncodedOperation.type(follower.operation()) == OperationType.REMEMBER) {
+                    sizes.add(follower.parts());
+                }
+            }
+        }
+        return sizes;
+    }
+}
