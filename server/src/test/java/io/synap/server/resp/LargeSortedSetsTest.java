@@ -55,9 +55,9 @@ final class LargeSortedSetsTest {
     @Test
     void rangesAreFoundAndRemovedAnywhere() throws IOException {
         assertThat(call("ZRANGE z (10 +inf BYSCORE LIMIT 1000000 3")).isEqualTo(members(1_000_011, 1_000_014));
-        assertThat(call("COPY z copy REPLACE")).isEqualTo(":1\r\n");
-        assertThat(call("ZREMRANGEBYSCORE copy 5 (1000000")).isEqualTo(":999995\r\n");
-        assertThat(call("ZRANK copy 1000000")).isEqualTo(":5\r\n");
+        assertThat(call("COPY z {z}copy REPLACE")).isEqualTo(":1\r\n");
+        assertThat(call("ZREMRANGEBYSCORE {z}copy 5 (1000000")).isEqualTo(":999995\r\n");
+        assertThat(call("ZRANK {z}copy 1000000")).isEqualTo(":5\r\n");
         assertThat(call("ZCOUNT z 5 (1000000")).isEqualTo(":999995\r\n");
     }
 
@@ -81,11 +81,11 @@ final class LargeSortedSetsTest {
 
     @Test
     void aLongCommandServesOthersAndStoresTheResultOfItsStart() throws IOException {
-        call("COPY z changing REPLACE");
-        client.send("SORT changing LIMIT 0 1 STORE first\r\n");
+        call("COPY z {z}changing REPLACE");
+        client.send("SORT {z}changing LIMIT 0 1 STORE first\r\n");
         int lowest = 0;
         while (!client.hasReply()) {
-            other.call("ZADD", "changing", "0", "" + --lowest);
+            other.call("ZADD", "{z}changing", "0", "" + --lowest);
         }
         assertThat(client.reply()).isEqualTo(":1\r\n");
         assertThat(lowest).isLessThan(-3);
