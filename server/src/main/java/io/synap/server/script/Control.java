@@ -22,6 +22,9 @@ public final class Control {
 
     private static final int COROUTINES_MAX = 200;
 
+    /** After this multiple of its time, a script leaves even if its thread has hardly run. */
+    private static final int PATIENCE = 20;
+
     private final long[] threads = new long[COROUTINES_MAX + 1];
     private volatile @Nullable Stop reason;
     private volatile @Nullable Stop demanded;
@@ -35,6 +38,8 @@ public final class Control {
     private boolean isGuarded;
     private boolean isSeen;
     private long seenNanos;
+    private long seenCpuNanos;
+    private long threadId;
 
     // Used only by the thread of the interpreter.
     /** Whether no Java frame lies between the allocator and the next protected call. */
@@ -63,6 +68,8 @@ public final class Control {
         bytesMax = bytes;
         reason = null;
         isSeen = false;
+        seenCpuNanos = 0;
+        threadId = Thread.currentThread().threadId();
         isRunning = true;
     }
 
@@ -132,11 +139,22 @@ public final class Control {
         Stop wanted = demanded;
         if (wanted != null) {
             stop(wanted);
-        } else if (reason != null || millis >= Math.min(leaveMillis, millisMax)) {
+        } else if (reason != null || millis >= millisMax || hasToLeave(millis)) {
             // Setting a hook races with the counter of the running thread, so it is repeated.
             stop(leaveMillis < millisMax ? Stop.LEAVE : Stop.TIME);
         }
         return true;
+    }
+
+    /** A short script whose thread has lost its core would gain nothing from a second start. */
+    private boolean hasToLeave(long millis) {
+        if (millis < leaveMillis / 2) {
+            return false;
+        }
+        long cpuNanos = Watchdog.cpuNanos(threadId);
+        seenCpuNanos = seenCpuNanos == 0 ? cpuNanos : seenCpuNanos;
+        return TimeUnit.NANOSECONDS.toMillis(cpuNanos - seenCpuNanos) >= leaveMillis / 2
+                || millis >= (long) PATIENCE * leaveMillis;
     }
 
     long usedBytes() {
