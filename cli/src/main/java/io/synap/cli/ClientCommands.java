@@ -3,6 +3,7 @@ package io.synap.cli;
 import io.synap.cli.account.AccountCommands;
 import io.synap.cli.catalogue.AnyCommand;
 import io.synap.cli.changes.ChangeCommands;
+import io.synap.cli.collection.RowCommands;
 import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.CommandNode;
 import io.synap.cli.command.ExitCodesCommand;
@@ -103,6 +104,7 @@ public final class ClientCommands {
     private static Map<String, Supplier<CommandNode>> commands() {
         Map<String, Supplier<CommandNode>> all = new LinkedHashMap<>();
         all.put("kv", KvCommands::group);
+        RowCommands.addTo(all);
         all.put("pubsub", PubSubCommands::group);
         all.put("queue", QueueCommands::group);
         all.put("stream", RoomCommands::group);

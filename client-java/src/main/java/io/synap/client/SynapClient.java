@@ -2,6 +2,11 @@ package io.synap.client;
 
 import io.synap.client.change.Changes;
 import io.synap.client.codec.Codec;
+import io.synap.client.collection.Hashes;
+import io.synap.client.collection.Lists;
+import io.synap.client.collection.RedisCalls;
+import io.synap.client.collection.Sets;
+import io.synap.client.collection.SortedSets;
 import io.synap.client.kv.Kv;
 import io.synap.client.limit.Limits;
 import io.synap.client.live.LivePublisher;
@@ -141,6 +146,31 @@ public final class SynapClient implements AutoCloseable {
     /** The members that are present in a room. */
     public Presence presence() {
         return new Presence(caller, executor);
+    }
+
+    /** Hashes, whose items this codec converts. */
+    public <V> Hashes<V> hashes(Codec<V> codec) {
+        return new Hashes<>(caller, codec);
+    }
+
+    /** Lists, whose items this codec converts. */
+    public <V> Lists<V> lists(Codec<V> codec) {
+        return new Lists<>(caller, codec);
+    }
+
+    /** Sets, whose items this codec converts. */
+    public <V> Sets<V> sets(Codec<V> codec) {
+        return new Sets<>(caller, codec);
+    }
+
+    /** Sorted sets, whose items this codec converts. */
+    public <V> SortedSets<V> sortedSets(Codec<V> codec) {
+        return new SortedSets<>(caller, codec);
+    }
+
+    /** Scripts, and any data command of the Redis protocol. */
+    public RedisCalls redis() {
+        return new RedisCalls(caller);
     }
 
     /** Rate limiters that several programs share. */

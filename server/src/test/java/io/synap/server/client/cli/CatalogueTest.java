@@ -2,6 +2,7 @@ package io.synap.server.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.protocol.table.CommandRows;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -297,6 +298,21 @@ class CatalogueTest {
         subscription.close           command
         subscription.credit          command
         subscription.list            command
+        bitmap.stats                 bitmap stats
+        geospatial.stats             geospatial stats
+        hash.stats                   hash stats
+        hyperloglog.stats            hyperloglog stats
+        list.stats                   list stats
+        set.stats                    set stats
+        sortedset.stats              sortedset stats
+        redis.call                   command
+        redis.call_ro                command
+        transaction.discard          command
+        transaction.exec             command
+        transaction.multi            command
+        transaction.run              script transaction
+        transaction.unwatch          command
+        transaction.watch            command
         topic.consume                topic read
         topic.create                 topic create
         topic.delete                 topic delete
@@ -327,6 +343,7 @@ class CatalogueTest {
             String[] words = line.split(" +", 2);
             reached.put(words[0], words[1]);
         });
+        CommandRows.ALL.forEach(row -> reached.put(row.name(), row.name().replace('.', ' ').replace('_', '-')));
         return reached;
     }
 

@@ -1,0 +1,97 @@
+package io.synap.client.collection;
+
+import io.synap.client.codec.Codec;
+import io.synap.client.transport.Caller;
+import io.synap.client.transport.Command;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** Hashes: keys that hold fields with values. Thread-safe, immutable. */
+public final class Hashes<V> {
+    private static final Command SET = Command.inSession("hash.set");
+    private static final Command SETNX = Command.inSession("hash.setnx");
+    private static final Command MSET = Command.inSession("hash.mset");
+    private static final Command GET = Command.repeatable("hash.get");
+    private static final Command MGET = Command.repeatable("hash.mget");
+    private static final Command GETALL = Command.repeatable("hash.getall");
+    private static final Command DEL = Command.inSession("hash.del");
+    private static final Command INCRBY = Command.inSession("hash.incrby");
+    private static final Command PEXPIRE = Command.inSession("hash.pexpire");
+    private static final Command LEN = Command.repeatable("hash.len");
+
+    private final Calls<V> calls;
+
+    public Hashes(Caller caller, Codec<V> codec) {
+        calls = new Calls<>(caller, codec);
+    }
+
+    /** Returns whether the field was created. */
+    public CompletionStage<Boolean> put(String key, String field, V value) {
+        return calls.call(
+                SET,
+                Calls.key(key).text("field", field).bytes("value", calls.encode(value)),
+                result -> result.get("created").flag());
+    }
+
+    /** Returns whether the field was created. */
+    public CompletionStage<Boolean> putIfAbsent(String key, String field, V value) {
+        return calls.call(
+                SETNX,
+                Calls.key(key).text("field", field).bytes("value", calls.encode(value)),
+                result -> result.get("created").flag());
+    }
+
+    /** Sets all fields in one step, and returns how many were created. */
+    public CompletionStage<Long> putAll(String key, Map<String, ? extends V> fields) {
+        return calls.call(
+                MSET,
+                Calls.key(key).objects("fields", calls.pairs(fields)),
+                result -> result.get("added").integer());
+    }
+
+    public CompletionStage<Optional<V>> get(String key, String field) {
+        return calls.call(GET, Calls.key(key).text("field", field), result -> calls.decodeIfAny(result.get("value")));
+    }
+
+    /** Those of the fields that exist. */
+    public CompletionStage<Map<String, V>> get(String key, Collection<String> fields) {
+        return calls.call(MGET, Calls.key(key).texts("fields", fields), result -> calls.fields(result.get("values")));
+    }
+
+    /** All fields whose names are text; empty if the key does not exist. */
+    public CompletionStage<Map<String, V>> getAll(String key) {
+        return calls.call(GETALL, Calls.key(key), result -> calls.fields(result.get("fields")));
+    }
+
+    /** Returns how many of the fields existed. */
+    public CompletionStage<Long> remove(String key, Collection<String> fields) {
+        return calls.call(
+                DEL,
+                Calls.key(key).texts("fields", fields),
+                result -> result.get("deleted").integer());
+    }
+
+    /** Adds to a field that holds an integer, and returns the sum. */
+    public CompletionStage<Long> increment(String key, String field, long amount) {
+        return calls.call(
+                INCRBY,
+                Calls.key(key).text("field", field).integer("increment", amount),
+                result -> result.get("value").integer());
+    }
+
+    /** Removes the field after this time. Returns whether it exists. */
+    public CompletionStage<Boolean> expire(String key, String field, Duration ttl) {
+        return calls.call(
+                PEXPIRE,
+                Calls.key(key).texts("fields", List.of(field)).integer("ttl_ms", ttl.toMillis()),
+                result -> result.get("results").elements().getFirst().integer() > 0);
+    }
+
+    public CompletionStage<Long> size(String key) {
+        return calls.call(LEN, Calls.key(key), result -> result.get("length").integer());
+    }
+}

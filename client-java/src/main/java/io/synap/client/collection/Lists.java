@@ -1,0 +1,105 @@
+package io.synap.client.collection;
+
+import io.synap.client.codec.Codec;
+import io.synap.client.transport.Caller;
+import io.synap.client.transport.Command;
+import io.synap.client.wire.Arguments;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** Lists. An index counts from 0, and a negative one from the end. Thread-safe, immutable. */
+public final class Lists<V> {
+    private static final Command LPUSH = Command.inSession("list.lpush");
+    private static final Command RPUSH = Command.inSession("list.rpush");
+    private static final Command LPOP = Command.inSession("list.lpop");
+    private static final Command RPOP = Command.inSession("list.rpop");
+    private static final Command BLPOP = Command.inSession("list.blpop");
+    private static final Command BMOVE = Command.inSession("list.bmove");
+    private static final Command RANGE = Command.repeatable("list.range");
+    private static final Command TRIM = Command.inSession("list.trim");
+    private static final Command REM = Command.inSession("list.rem");
+    private static final Command LEN = Command.repeatable("list.len");
+
+    private final Calls<V> calls;
+
+    public Lists(Caller caller, Codec<V> codec) {
+        calls = new Calls<>(caller, codec);
+    }
+
+    /** Adds each item at the start, and returns the length. */
+    public CompletionStage<Long> addFirst(String key, Collection<? extends V> items) {
+        return calls.call(
+                LPUSH,
+                Calls.key(key).bytesList("values", calls.encodeAll(items)),
+                result -> result.get("length").integer());
+    }
+
+    /** Adds each item at the end, and returns the length. */
+    public CompletionStage<Long> addLast(String key, Collection<? extends V> items) {
+        return calls.call(
+                RPUSH,
+                Calls.key(key).bytesList("values", calls.encodeAll(items)),
+                result -> result.get("length").integer());
+    }
+
+    /** Removes and returns at most this many items. */
+    public CompletionStage<List<V>> removeFirst(String key, int count) {
+        return calls.call(
+                LPOP, Calls.key(key).integer("count", count), result -> calls.decodeAll(result.get("values")));
+    }
+
+    /** Removes and returns at most this many items. */
+    public CompletionStage<List<V>> removeLast(String key, int count) {
+        return calls.call(
+                RPOP, Calls.key(key).integer("count", count), result -> calls.decodeAll(result.get("values")));
+    }
+
+    /** Removes and returns the first item. Waits for one if the list is empty. */
+    public CompletionStage<Optional<V>> takeFirst(String key, Duration wait) {
+        return calls.call(
+                BLPOP,
+                Arguments.none().texts("keys", List.of(key)),
+                wait,
+                result -> calls.decodeIfAny(result.get("value")));
+    }
+
+    /** Moves the first item to the end of another list in one step, and returns it. Waits for one if the source is empty. */
+    public CompletionStage<Optional<V>> move(String source, String destination, Duration wait) {
+        return calls.call(
+                BMOVE,
+                Arguments.none().text("source", source).text("destination", destination),
+                wait,
+                result -> calls.decodeIfAny(result.get("value")));
+    }
+
+    /** The items from one index to another, inclusive. */
+    public CompletionStage<List<V>> range(String key, long start, long stop) {
+        return calls.call(
+                RANGE,
+                Calls.key(key).integer("start", start).integer("stop", stop),
+                result -> calls.decodeAll(result.get("values")));
+    }
+
+    /** Keeps only the items from one index to another, inclusive. */
+    public CompletionStage<Boolean> trim(String key, long start, long stop) {
+        return calls.call(
+                TRIM,
+                Calls.key(key).integer("start", start).integer("stop", stop),
+                result -> result.get("success").flag());
+    }
+
+    /** Removes each item that is equal to this one, and returns how many. */
+    public CompletionStage<Long> remove(String key, V item) {
+        return calls.call(
+                REM,
+                Calls.key(key).bytes("value", calls.encode(item)),
+                result -> result.get("removed").integer());
+    }
+
+    public CompletionStage<Long> size(String key) {
+        return calls.call(LEN, Calls.key(key), result -> result.get("length").integer());
+    }
+}

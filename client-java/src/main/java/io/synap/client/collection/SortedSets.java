@@ -1,0 +1,120 @@
+package io.synap.client.collection;
+
+import io.synap.client.codec.Codec;
+import io.synap.client.transport.Caller;
+import io.synap.client.transport.Command;
+import java.util.Collection;
+import java.util.List;
+import java.util.OptionalDouble;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
+
+/** Sorted sets. A rank counts from 0 at the lowest score, and a negative one from the highest. Ranges are inclusive. Thread-safe, immutable. */
+public final class SortedSets<V> {
+    private static final Command ZADD = Command.inSession("sortedset.zadd");
+    private static final Command ZINCRBY = Command.inSession("sortedset.zincrby");
+    private static final Command ZREM = Command.inSession("sortedset.zrem");
+    private static final Command ZREMRANGEBYSCORE = Command.inSession("sortedset.zremrangebyscore");
+    private static final Command ZSCORE = Command.repeatable("sortedset.zscore");
+    private static final Command ZRANK = Command.repeatable("sortedset.zrank");
+    private static final Command ZRANGE = Command.repeatable("sortedset.zrange");
+    private static final Command ZREVRANGE = Command.repeatable("sortedset.zrevrange");
+    private static final Command ZRANGEBYSCORE = Command.repeatable("sortedset.zrangebyscore");
+    private static final Command ZPOPMIN = Command.inSession("sortedset.zpopmin");
+    private static final Command ZPOPMAX = Command.inSession("sortedset.zpopmax");
+    private static final Command ZCARD = Command.repeatable("sortedset.zcard");
+
+    private final Calls<V> calls;
+
+    public SortedSets(Caller caller, Codec<V> codec) {
+        calls = new Calls<>(caller, codec);
+    }
+
+    /** Adds a member or changes its score. Returns whether it was added. */
+    public CompletionStage<Boolean> put(String key, V member, double score) {
+        return calls.call(
+                ZADD,
+                Calls.key(key).bytes("member", calls.encode(member)).text("score", Calls.text(score)),
+                result -> result.get("added").integer() > 0);
+    }
+
+    /** Returns the score afterwards. */
+    public CompletionStage<Double> increment(String key, V member, double amount) {
+        return calls.call(
+                ZINCRBY,
+                Calls.key(key).bytes("member", calls.encode(member)).text("increment", Calls.text(amount)),
+                result -> Calls.score(result.get("score")));
+    }
+
+    /** Returns how many were removed. */
+    public CompletionStage<Long> remove(String key, Collection<? extends V> members) {
+        return calls.call(
+                ZREM,
+                Calls.key(key).bytesList("members", calls.encodeAll(members)),
+                result -> result.get("removed").integer());
+    }
+
+    /** Returns how many were removed. */
+    public CompletionStage<Long> removeByScore(String key, double min, double max) {
+        return calls.call(
+                ZREMRANGEBYSCORE,
+                Calls.key(key).text("min", Calls.text(min)).text("max", Calls.text(max)),
+                result -> result.get("removed").integer());
+    }
+
+    public CompletionStage<OptionalDouble> score(String key, V member) {
+        return calls.call(
+                ZSCORE,
+                Calls.key(key).bytes("member", calls.encode(member)),
+                result -> Calls.scoreIfAny(result.get("score")));
+    }
+
+    public CompletionStage<OptionalLong> rank(String key, V member) {
+        return calls.call(
+                ZRANK,
+                Calls.key(key).bytes("member", calls.encode(member)),
+                result -> result.get("rank").integerIfAny());
+    }
+
+    public CompletionStage<List<Scored<V>>> range(String key, long start, long stop) {
+        return calls.call(
+                ZRANGE,
+                Calls.key(key).integer("start", start).integer("stop", stop),
+                result -> calls.scored(result.get("members")));
+    }
+
+    /** As {@link #range}, with ranks that count from the highest score. */
+    public CompletionStage<List<Scored<V>>> descendingRange(String key, long start, long stop) {
+        return calls.call(
+                ZREVRANGE,
+                Calls.key(key).integer("start", start).integer("stop", stop),
+                result -> calls.scored(result.get("members")));
+    }
+
+    /** At most this many members, lowest score first. */
+    public CompletionStage<List<Scored<V>>> rangeByScore(String key, double min, double max, int count) {
+        return calls.call(
+                ZRANGEBYSCORE,
+                Calls.key(key)
+                        .text("min", Calls.text(min))
+                        .text("max", Calls.text(max))
+                        .integer("count", count),
+                result -> calls.scored(result.get("members")));
+    }
+
+    /** Removes and returns at most this many members with the lowest scores. */
+    public CompletionStage<List<Scored<V>>> popLowest(String key, int count) {
+        return calls.call(
+                ZPOPMIN, Calls.key(key).integer("count", count), result -> calls.scored(result.get("members")));
+    }
+
+    /** Removes and returns at most this many members with the highest scores. */
+    public CompletionStage<List<Scored<V>>> popHighest(String key, int count) {
+        return calls.call(
+                ZPOPMAX, Calls.key(key).integer("count", count), result -> calls.scored(result.get("members")));
+    }
+
+    public CompletionStage<Long> size(String key) {
+        return calls.call(ZCARD, Calls.key(key), result -> result.get("count").integer());
+    }
+}
