@@ -343,7 +343,8 @@ class CatalogueTest {
             String[] words = line.split(" +", 2);
             reached.put(words[0], words[1]);
         });
-        CommandRows.ALL.forEach(row -> reached.put(row.name(), row.name().replace('.', ' ').replace('_', '-')));
+        CommandRows.ALL.forEach(
+                row -> reached.put(row.name(), row.name().replace('.', ' ').replace('_', '-')));
         return reached;
     }
 

@@ -112,7 +112,10 @@ class CollectionsTest {
     void anyCommandOfRedisCanBeSent() {
         await(client.redis().call("PFADD", "visitors", "ann", "bob"));
         assertThat(await(client.redis().read("PFCOUNT", "visitors")).integer()).isEqualTo(2);
-        assertThat(await(client.redis().eval("return redis.call('INCRBY', KEYS[1], ARGV[1])", List.of("n"), List.of("7"))).integer()).isEqualTo(7);
+        assertThat(await(client.redis()
+                                .eval("return redis.call('INCRBY', KEYS[1], ARGV[1])", List.of("n"), List.of("7")))
+                        .integer())
+                .isEqualTo(7);
     }
 
     @Test
@@ -122,10 +125,12 @@ class CollectionsTest {
             assertThat(shell.run("hash get user city", "")).contains("Oslo");
             assertThat(shell.run("list rpush todo a b c", "")).isEqualToIgnoringWhitespace("3");
             assertThat(shell.run("list range todo --start -2 -o json", "")).contains("[\"b\",\"c\"]");
-            assertThat(shell.run("sortedset zadd board --score -1.5 --member ann", "")).isEqualToIgnoringWhitespace("1");
+            assertThat(shell.run("sortedset zadd board --score -1.5 --member ann", ""))
+                    .isEqualToIgnoringWhitespace("1");
             assertThat(shell.run("sortedset zscore board ann", "")).contains("-1.5");
             assertThat(shell.run("bitmap setbit seen 7 1", "")).isEqualToIgnoringWhitespace("0");
-            assertThat(shell.run("script eval - --keys todo", "return redis.call('LLEN', KEYS[1]) + 40")).contains("43");
+            assertThat(shell.run("script eval - --keys todo", "return redis.call('LLEN', KEYS[1]) + 40"))
+                    .contains("43");
         }
     }
 }
