@@ -37,6 +37,16 @@ public final class AccessClock {
         return (now / 1000 - access & STAMP_MASK) * 1000;
     }
 
+    /** The statistics of an entry that was last used this long ago; not for LFU. */
+    public static int ofIdleTime(long seconds, long now) {
+        return second(now - 1000 * Math.min(seconds, STAMP_MASK / 2));
+    }
+
+    /** The statistics of an entry with this counter; only for LFU. */
+    public static int ofFrequency(int counter, long now) {
+        return lfu(minute(now), counter);
+    }
+
     /** The statistics of a new entry. */
     int created(long now) {
         return tracking == AccessTracking.LFU ? lfu(minute(now), COUNTER_OF_NEW) : second(now);

@@ -64,7 +64,8 @@ final class Packed {
             case LISTPACK -> {
                 int start = at;
                 byte[] entry = ofListpack();
-                var _ = take(sizeBytes(at - start));
+                // Redis 7.0 writes a leading 0 for some sizes, and later servers do not.
+                var _ = take(sizeBytes(at - start) + (bytes[at] == 0 ? 1 : 0));
                 yield entry;
             }
         };
@@ -80,8 +81,7 @@ final class Packed {
 
     /** The length of the size after an entry of a listpack. It has seven bits in each byte. */
     static int sizeBytes(int size) {
-        // Redis uses one byte more than necessary for the greatest size of two, three and four bytes.
-        return size <= 127 ? 1 : size < (1 << 14) - 1 ? 2 : size < (1 << 21) - 1 ? 3 : size < (1 << 28) - 1 ? 4 : 5;
+        return Math.ceilDiv(Integer.SIZE - Integer.numberOfLeadingZeros(size), 7);
     }
 
     private byte[] ofListpack() {

@@ -1,5 +1,7 @@
 package io.synap.protocol.rdb;
 
+import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.NativeRange;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -51,6 +53,24 @@ public final class Payload {
         RdbInput in = new RdbInput(payload, length, stringBytesMax);
         new ValueReader(in, items).read(in.unsignedByte());
         end(in);
+    }
+
+    /** As {@link #readValue(InputStream, long, int, Consumer)}, from native memory. */
+    public static void readValue(NativeRange payload, int stringBytesMax, Consumer<Item> items) {
+        ByteBuffer bytes = Memory.segment(payload.address(), payload.length()).asByteBuffer();
+        InputStream stream = new InputStream() {
+            @Override
+            public int read() {
+                return bytes.get() & 0xff;
+            }
+
+            @Override
+            public int read(byte[] target, int offset, int length) {
+                bytes.get(target, offset, length);
+                return length;
+            }
+        };
+        readValue(stream, payload.length(), stringBytesMax, items);
     }
 
     /**

@@ -68,6 +68,11 @@ public final class PayloadWriter {
         return stream;
     }
 
+    /** About the size of the payload so far. */
+    public int size() {
+        return out.size();
+    }
+
     public byte[] finish() {
         if (stream != null) {
             stream.endGroup();

@@ -171,7 +171,8 @@ final class StreamWriter {
     /** The size is read from right to left, so every byte but the first has the bit for "more". */
     private void endEntry(int start) {
         int size = entries.size() - start;
-        int bytes = Packed.sizeBytes(size);
+        // Redis 7.0 expects one byte more for the greatest size of two, three and four bytes.
+        int bytes = Packed.sizeBytes(size == 127 ? size : size + 1);
         for (int i = 0; i < bytes; i++) {
             entries.write((size >>> (7 * (bytes - 1 - i)) & 0x7f) | (i == 0 ? 0 : 0x80));
         }

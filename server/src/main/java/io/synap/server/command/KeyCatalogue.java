@@ -25,7 +25,7 @@ final class KeyCatalogue {
     private static final String KEYS = "keys:array count:integer cursor:any";
 
     static final List<CommandSpec> ALL = Stream.of(
-                    strings(), several(), parts(), numbers(), keys(), deadlines(), keyspace())
+                    strings(), several(), parts(), numbers(), keys(), payloads(), deadlines(), keyspace())
             .flatMap(List::stream)
             .toList();
 
@@ -294,6 +294,16 @@ final class KeyCatalogue {
                         .onAll()
                         .redis("FLUSHDB", -1, KeySpec.NONE)
                         .countedAs("flush"));
+    }
+
+    private static List<CommandSpec> payloads() {
+        return List.of(
+                CommandSpec.read(Family.KEY, "key.dump", "Returns a value in the RDB format.")
+                        .redis("DUMP", 2, KeySpec.ONE)
+                        .unnamed(),
+                CommandSpec.write(Family.KEY, "key.restore", "Creates a key from what DUMP has returned.")
+                        .redis("RESTORE", -4, KeySpec.ONE, DENYOOM)
+                        .unnamed());
     }
 
     private static CommandSpec all(String verb, String summary) {

@@ -39,6 +39,7 @@ final class CommandTable {
         CollectionKeys keys = new CollectionKeys(shared.node().newRandom());
         CollectionCommands.register(collections, keys);
         SortedSetCommands.register(collections, keys);
+        new DumpCommands(access, shared).register(table);
         new ObjectCommands().register(table);
         addRooms(table, shared, rooms, metrics);
         new QueueAdminCommands().register(table);

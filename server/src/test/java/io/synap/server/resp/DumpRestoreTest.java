@@ -1,0 +1,121 @@
+package io.synap.server.resp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.protocol.rdb.Item;
+import io.synap.protocol.rdb.Item.StreamId;
+import io.synap.protocol.rdb.Payload;
+import io.synap.protocol.rdb.PayloadWriter;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Payloads travel from Redis and Valkey to Synap, and back. */
+final class DumpRestoreTest {
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void everyOptionAndErrorIsThatOfRedis(int version) throws IOException {
+        try (Peers peers = Peers.redis(version)) {
+            peers.play("/resp/restore.txt");
+        }
+    }
+
+    private static String dump(RawConnection from, String key) throws IOException {
+        return RedisData.strings(from.call("DUMP", key)).getFirst();
+    }
+
+    private static void copyAll(RawConnection from, RawConnection to) throws IOException {
+        for (String key : new RedisData(from).keys()) {
+            String deadline = from.call("PEXPIRETIME", key).strip().substring(1).replace("-1", "0");
+            assertThat(to.call("RESTORE", key, deadline, dump(from, key), "ABSTTL", "REPLACE"))
+                    .as(key)
+                    .isEqualTo("+OK\r\n");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void everyTypeTravelsInBothDirections(boolean isValkey) throws IOException {
+        try (Peers peers = isValkey ? Peers.valkey(2) : Peers.redis(2)) {
+            RedisData theirs = new RedisData(peers.theirs());
+            theirs.addSmall();
+            theirs.addLarge(1000);
+            theirs.run("CONFIG SET sanitize-dump-payload yes");
+            Map<String, String> expected = theirs.content();
+            new RedisData(peers.ours()).run("SET stream replaced", "XADD list 1-1 a b", "XADD stream:groups 999-1 a b");
+
+            copyAll(peers.theirs(), peers.ours());
+            RedisData.assertSame(new RedisData(peers.ours()).content(), expected);
+            if (isValkey) {
+                // Valkey refuses the encoding that Redis 7.0 demands for a value of 16,378 bytes.
+                peers.same("XDEL", "stream", "11-90");
+                expected = theirs.content();
+            }
+            copyAll(peers.ours(), peers.theirs());
+            RedisData.assertSame(theirs.content(), expected);
+            peers.same("XREVRANGE", "stream", "+", "-");
+            peers.same("XREADGROUP", "GROUP", "billing", "ann", "STREAMS", "stream:groups", "0");
+            peers.same("XREADGROUP", "GROUP", "billing", "ann", "COUNT", "2", "STREAMS", "stream:groups", ">");
+        }
+    }
+
+    @Test
+    void deadlinesOfFieldsTravelToValkeyAndBack() throws IOException {
+        try (Peers peers = Peers.valkey(2)) {
+            new RedisData(peers.theirs()).run("HSET h a 1 b 2", "HPEXPIREAT h " + RedisData.DEADLINE + " FIELDS 1 b");
+
+            copyAll(peers.theirs(), peers.ours());
+            copyAll(peers.ours(), peers.theirs());
+
+            assertThat(peers.same("HPEXPIRETIME", "h", "FIELDS", "2", "a", "b")).contains(RedisData.DEADLINE);
+        }
+    }
+
+    private static String text(byte[] payload) {
+        return new String(payload, StandardCharsets.ISO_8859_1);
+    }
+
+    @Test
+    void refusedPayloadChangesNothing() throws IOException {
+        byte[] name = {'g'};
+        Item event = new Item.Event(new StreamId(1, 1), List.of(name, name));
+        Item counters = new Item.Counters(new StreamId(9, 9), 2, StreamId.ZERO);
+        Item group = new Item.Group(name, StreamId.ZERO, 0);
+        Map<List<Item>, String> refusals = Map.of(
+                List.of(event, event, counters), "-ERR Bad data format",
+                List.of(event, counters, group, group), "-ERR Bad data format",
+                List.of(new Item.Scored(name, Double.NaN)), "-ERR Bad data format",
+                List.of(counters, new Item.Group(new byte[2000], StreamId.ZERO, 0)), "-LIMITREACHED",
+                List.of(event, new Item.Event(new StreamId(2, 2), List.of(name, new byte[2 << 20])), counters),
+                        "-ERR message exceeds");
+        try (Peers peers = Peers.redis(2)) {
+            RawConnection ours = peers.ours();
+            ours.call("XADD", "k", "7-7", "a", "b");
+            Map<String, String> before = new RedisData(ours).content();
+
+            for (var refusal : refusals.entrySet()) {
+                assertThat(ours.call("RESTORE", "k", "0", text(PayloadWriter.of(refusal.getKey())), "REPLACE"))
+                        .startsWith(refusal.getValue());
+            }
+            peers.same("RESTORE", "k", "0", text(Payload.ofLibraries(List.of(name))), "REPLACE");
+            assertThat(new RedisData(ours).content()).isEqualTo(before);
+        }
+    }
+
+    @Test
+    void idleTimeIsSet() throws IOException {
+        try (Peers peers = Peers.redis(2)) {
+            RawConnection ours = peers.ours();
+            ours.call("SADD", "a", "x");
+
+            ours.call("RESTORE", "b", "0", dump(ours, "a"), "IDLETIME", "1000000");
+
+            assertThat(ours.call("OBJECT", "IDLETIME", "b")).matches(":1000\\d{3}\r\n");
+        }
+    }
+}
