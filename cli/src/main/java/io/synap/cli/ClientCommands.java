@@ -17,6 +17,7 @@ import io.synap.cli.logs.LogCommands;
 import io.synap.cli.presence.PresenceCommands;
 import io.synap.cli.pubsub.PubSubCommands;
 import io.synap.cli.queue.QueueCommands;
+import io.synap.cli.redis.ImportCommand;
 import io.synap.cli.resp.RespCommands;
 import io.synap.cli.room.RoomCommands;
 import io.synap.cli.server.ClusterCommands;
@@ -127,6 +128,7 @@ public final class ClientCommands {
         all.put("cluster", ClusterCommands::group);
         all.put("slowlog", RespCommands::slowLog);
         all.put("config", RespCommands::config);
+        all.put("import", ImportCommand::group);
         all.put("command", AnyCommand::command);
         all.put("completion", CompletionCommand::command);
         all.put("exit-codes", ExitCodesCommand::command);

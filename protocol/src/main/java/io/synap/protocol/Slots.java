@@ -25,10 +25,14 @@ public final class Slots {
     }
 
     public static int shardOf(byte[] name) {
+        return shardOfSlot(slotOf(name));
+    }
+
+    public static int slotOf(byte[] name) {
         try (Arena arena = Arena.ofConfined()) {
             long address = arena.allocate(Math.max(1, name.length)).address();
             Memory.copy(name, 0, address, name.length);
-            return shardOf(address, name.length);
+            return slotOf(address, name.length);
         }
     }
 

@@ -12,6 +12,7 @@ import io.synap.cli.output.Fields;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
 import io.synap.protocol.error.ErrorCode;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,9 +23,11 @@ import java.util.stream.Collectors;
 
 /** The commands {@code config} and {@code slowlog}, which use the Redis protocol. Stateless. */
 public final class RespCommands {
+    public static final String ADVICE = "use --resp to set the address";
+
     private static final int PORT_DEFAULT = 6380;
 
-    private static final Parameter<String> ADDRESS = Parameter.text(
+    public static final Parameter<String> ADDRESS = Parameter.text(
             "--resp HOST:PORT",
             "",
             "Address of the Redis protocol, with TLS rediss://HOST:PORT; default: $SYNAP_RESP, then that of the"
@@ -110,17 +113,17 @@ public final class RespCommands {
                 .make();
     }
 
-    private static Value call(Invocation run, String... words) {
+    private static Value call(Invocation run, Object... words) {
         ServerAddress address = address(run);
-        try (RespConnection connection = new RespConnection(address, run.tls(), run.deadline())) {
-            if (run.login().isPresent()) {
-                var _ = connection.call(run.login().command());
-            }
-            return connection.call(List.of(words));
+        try (RespConnection connection =
+                new RespConnection(address, run.tls(), run.deadline(), StandardCharsets.UTF_8, ADVICE)) {
+            connection.logIn(run.login());
+            return connection.call(words);
         }
     }
 
-    private static ServerAddress address(Invocation run) {
+    /** The server's address for the Redis protocol. */
+    public static ServerAddress address(Invocation run) {
         Optional<String> configured = run.find(ADDRESS)
                 .or(() -> Optional.ofNullable(run.context().environment().get("SYNAP_RESP")));
         if (configured.isPresent()) {

@@ -4,6 +4,8 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A Redis to compare with, on a free port, which keeps nothing. */
@@ -23,16 +25,20 @@ final class RedisProcess implements AutoCloseable {
 
     /** @param program Redis or Valkey, on the PATH */
     static @Nullable RedisProcess start(String program) throws IOException {
+        return start(program, List.of());
+    }
+
+    static @Nullable RedisProcess start(String program, List<String> options) throws IOException {
         int port;
         try (ServerSocket free = new ServerSocket(0)) {
             port = free.getLocalPort();
         }
+        List<String> command = new ArrayList<>(
+                List.of(program, "--port", "" + port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"));
+        command.addAll(options);
         Process process;
         try {
-            process = new ProcessBuilder(
-                            program, "--port", "" + port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no")
-                    .redirectErrorStream(true)
-                    .start();
+            process = new ProcessBuilder(command).redirectErrorStream(true).start();
         } catch (IOException notInstalled) {
             return null;
         }

@@ -1,0 +1,189 @@
+package io.synap.cli.redis;
+
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.Invocation;
+import io.synap.cli.command.Login;
+import io.synap.cli.command.Parameter;
+import io.synap.cli.command.ServerAddress;
+import io.synap.cli.output.Fields;
+import io.synap.cli.output.Output;
+import io.synap.cli.output.Progress;
+import io.synap.cli.resp.RespCommands;
+import io.synap.cli.resp.RespConnection;
+import io.synap.client.error.ClientFault;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.tls.TlsFiles;
+import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.text.FilePaths;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** The command {@code import redis}. Stateless. */
+public final class ImportCommand {
+
+    /** Redis needs seconds for the DUMP of a very large key. */
+    private static final Duration DEADLINE = Duration.ofMinutes(2);
+
+    private static final String ADVICE = "check the URL, which starts with rediss:// for TLS";
+    private static final String PASSWORD = "REDISCLI_AUTH";
+
+    private static final Parameter<String> SOURCE = Parameter.text(
+            "SOURCE",
+            "",
+            "An RDB file, which can be gzipped; - for standard input; or"
+                    + " redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE], with TLS rediss://. The"
+                    + " password can also be in $" + PASSWORD + ".");
+    private static final Parameter<String> EXISTING = Parameter.choice(
+                    "--existing WHAT",
+                    "",
+                    "What to do with a key that exists: keep (default) or replace.",
+                    "keep",
+                    "replace")
+            .withDefault("keep");
+    private static final Parameter<Path> STATE = Parameter.file(
+                    "--state FILE", "", "File that lets an interrupted import continue; default: synap-import.json.")
+            .withDefault(Path.of("synap-import.json"));
+    private static final Parameter<Path> AUTHORITIES = Parameter.file(
+            "--source-cacert FILE", "", "Authorities that sign the certificate of Redis; default: Java's.");
+    private static final Parameter<Path> CERTIFICATE =
+            Parameter.file("--source-cert FILE", "", "Client certificate for Redis.");
+    private static final Parameter<Path> KEY =
+            Parameter.file("--source-cert-key FILE", "", "Private key of that certificate.");
+
+    private ImportCommand() {}
+
+    public static CommandGroup group() {
+        CommandGroup group = new CommandGroup("import", "Copy the data of another system.");
+        group.command(
+                        "redis",
+                        "Copy all keys and functions of Redis or Valkey. Exit code 1 if something was skipped.",
+                        SOURCE,
+                        EXISTING,
+                        STATE,
+                        AUTHORITIES,
+                        CERTIFICATE,
+                        KEY,
+                        RespCommands.ADDRESS)
+                .runs(ImportCommand::run);
+        return group;
+    }
+
+    private static int run(Invocation run) throws IOException {
+        Path file = run.get(STATE);
+        Optional<State> saved = State.load(file);
+        if (!Files.isWritable(file.toAbsolutePath().resolveSibling("."))) {
+            throw new IllegalArgumentException("'" + file + "' cannot be written; name another file with --state");
+        }
+        Output output = run.output();
+        ServerAddress address = RespCommands.address(run);
+        try (Nodes nodes = connect(run, address, run.tls(), run.login(), RespCommands.ADVICE);
+                Source source = source(run)) {
+            Target target = Target.of(nodes, run.get(EXISTING).equals("replace"));
+            State state = start(saved, source.identity() + " " + address + " " + run.get(EXISTING), target, output);
+            try (Progress progress = output.progress("import", Math.max(0, source.keyCount() - state.read))) {
+                Importer importer = new Importer(target, state, file, output, progress);
+                source.read(state.position, importer);
+                var _ = importer.finish();
+            } catch (RuntimeException failure) {
+                output.note("the import is incomplete; the same command continues it");
+                throw failure;
+            }
+            Files.deleteIfExists(file);
+            return summarize(state, output);
+        }
+    }
+
+    private static State start(Optional<State> saved, String identity, Target target, Output output) {
+        State state = saved.orElseGet(State::new);
+        if (state.identity.equals(identity) && target.has(new Key(state.lastDatabase, state.lastKey, 0))) {
+            output.note("continuing after " + state.read + " keys");
+            return state;
+        }
+        if (saved.isPresent()) {
+            output.note("the source, the server or an option has changed since the interrupted import; starting again");
+        }
+        State fresh = new State();
+        fresh.identity = identity;
+        return fresh;
+    }
+
+    private static Source source(Invocation run) throws IOException {
+        if (!run.get(SOURCE).contains("://")) {
+            return FileSource.open(FilePaths.of(run.get(SOURCE)), run.context().in());
+        }
+        RedisUrl url =
+                RedisUrl.parse(run.get(SOURCE), run.context().environment().getOrDefault(PASSWORD, ""));
+        if (run.has(CERTIFICATE) != run.has(KEY)) {
+            throw run.misused("'--source-cert' and '--source-cert-key' must be used together");
+        }
+        TlsFiles tls = new TlsFiles(
+                run.find(AUTHORITIES), run.find(CERTIFICATE).map(file -> new TlsFiles.Identity(file, run.get(KEY))));
+        try {
+            Nodes nodes = connect(run, url.address(), tls, url.login(), ADVICE);
+            try {
+                return new ServerSource(nodes, url.database());
+            } catch (RuntimeException failed) {
+                nodes.close();
+                throw failed;
+            }
+        } catch (SynapClientException failure) {
+            throw explained(failure, url.address());
+        }
+    }
+
+    /** Otherwise the user could take the first failure of Redis for one of Synap. */
+    private static SynapClientException explained(SynapClientException failure, ServerAddress redis) {
+        String start = "Redis at " + redis;
+        if (failure.kind() == ErrorCode.Kind.REJECTED) {
+            String login = failure.code().equals("NOAUTH") ? " Put the password into the URL or " + PASSWORD : "";
+            return SynapClientException.ofServer(failure.code(), start + " answers: " + failure.detail() + login);
+        }
+        String reason = failure.detail().contains("PKIX")
+                ? "its certificate is not trusted; name the authority with --source-cacert FILE"
+                : failure.detail() + (failure.is(ClientFault.NOT_CONNECTED) ? "" : "; " + ADVICE);
+        return SynapClientException.of(ClientFault.NOT_CONNECTED, start + " cannot be read: " + reason, failure);
+    }
+
+    private static Nodes connect(Invocation run, ServerAddress first, TlsFiles tls, Login login, String advice) {
+        return new Nodes(first, address -> {
+            RespConnection connection =
+                    new RespConnection(address, tls, run.deadlineOr(DEADLINE), StandardCharsets.ISO_8859_1, advice);
+            try {
+                connection.logIn(login);
+                return connection;
+            } catch (SynapClientException refused) {
+                connection.close();
+                throw refused;
+            }
+        });
+    }
+
+    private static int summarize(State state, Output output) {
+        List<Value> reasons = state.skipped.entrySet().stream()
+                .map(each -> new Fields()
+                        .number("skipped", each.getValue().count())
+                        .text("example", each.getValue().example())
+                        .text("reason", each.getKey())
+                        .make())
+                .toList();
+        long skipped =
+                state.skipped.values().stream().mapToLong(State.Skipped::count).sum();
+        Fields summary = new Fields()
+                .number("imported", state.imported)
+                .number("expired", state.expired)
+                .number("libraries", state.libraries)
+                .number("skipped", skipped);
+        output.result((output.isJson() ? summary.value("reasons", new Value.Sequence(reasons)) : summary).make());
+        if (!output.isJson() && skipped > 0) {
+            output.rows(List.of("skipped", "example", "reason"), reasons);
+        }
+        return skipped == 0 ? ExitCodes.OK : ExitCodes.NEGATIVE;
+    }
+}
