@@ -38,7 +38,7 @@ class RedisConfigTest {
                         Map.entry("logging.levels", "{}"),
                         Map.entry("repl-backlog-size", "1073741824"),
                         Map.entry("replication.bytes_per_second_max", "0"),
-                        Map.entry("databases", "1"),
+                        Map.entry("databases", "16"),
                         Map.entry("port", "6380"),
                         Map.entry("bind", "127.0.0.1"),
                         Map.entry("dir", Path.of("./data").toAbsolutePath().toString()),
@@ -73,7 +73,7 @@ class RedisConfigTest {
         "loglevel, warning, warning",
         "loglevel, nothing, nothing",
         "logging.levels, {io.synap.server.http: debug}, {io.synap.server.http: 'debug'}",
-        "databases, 1, 1"
+        "databases, 16, 16"
     })
     void settingIsReadBack(String name, String value, String readBack) {
         assertThat(names.set(name, value)).isEmpty();
