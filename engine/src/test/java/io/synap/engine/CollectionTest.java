@@ -241,10 +241,10 @@ class CollectionTest {
 
         try (ShardImage image = store.engine.openImage(shard.index());
                 Engine copy = new Engine(new EngineOptions(7, AccessTracking.NONE, 1 << 20))) {
-            Item most = new CollectionOperation.Range(10, members - 20L);
+            Item most = new CollectionOperation.Range(10, members - 3000L);
             Outcome trimmed =
                     store.apply(operation(CollectionVerb.REMOVE_RANGES, ValueType.SORTED_SET, KEY, 0, 1, i -> most));
-            assertThat(trimmed.itemNumber(CollectionWriter.SIZE)).isEqualTo(20);
+            assertThat(trimmed.itemNumber(CollectionWriter.SIZE)).isEqualTo(3000);
             // With the image, each page that had been changed would be a copy.
             assertThat(shard.pages().slabBytes() - physical).isLessThan(200_000);
             assertThat(tidy()).isGreaterThan(members / 200);
@@ -265,8 +265,24 @@ class CollectionTest {
             assertThat(restored.pages().slabBytes()).isZero();
         }
         tidy();
-        assertThat(items(KEY).size()).isEqualTo(20);
-        assertThat(shard.pages().slabBytes()).isLessThan(300_000);
+        assertThat(items(KEY).size()).isEqualTo(3000);
+        assertThat(shard.pages().slabBytes()).isLessThan(800_000);
+    }
+
+    @Test
+    void theFewMembersThatATrimKeepsNeedNoMemoryOfTheOthers() {
+        fill(20_000);
+
+        store.apply(operation(
+                CollectionVerb.REMOVE_RANGES,
+                ValueType.SORTED_SET,
+                KEY,
+                0,
+                1,
+                i -> new CollectionOperation.Range(0, 19_990)));
+
+        assertThat(tidy()).isLessThan(20);
+        assertThat(shard.pages().slabBytes()).isLessThan(200_000);
     }
 
     private void fill(int members) {

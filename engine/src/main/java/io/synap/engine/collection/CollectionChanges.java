@@ -25,6 +25,7 @@ public final class CollectionChanges {
 
     private final KeySpace keys;
     private final Draft draft;
+    private final Compaction compaction;
     private final BodyReader body = new BodyReader();
     private final Item given = new Item();
 
@@ -38,6 +39,7 @@ public final class CollectionChanges {
     public CollectionChanges(KeySpace keys) {
         this.keys = keys;
         this.draft = new Draft(keys);
+        this.compaction = new Compaction(keys);
     }
 
     /** About the most logical bytes that an operation adds to a key whose entry is {@code present}, or 0. */
@@ -249,6 +251,6 @@ public final class CollectionChanges {
 
     /** Does a small part of the housekeeping; returns true if there is more to do. */
     public boolean tidy() {
-        return draft.leftovers.remove(LEFTOVERS_PER_TIDY);
+        return draft.leftovers.remove(LEFTOVERS_PER_TIDY) || compaction.step();
     }
 }

@@ -11,6 +11,9 @@ import io.synap.protocol.operation.ValueType;
  * of {@link Form}. A small collection that outgrows its limits becomes a large one, and stays so.
  */
 final class Draft {
+    /** A sorted set that keeps no more than this after a long range is removed gets a new first tree. */
+    private static final int REBUILT_MAX = 2048;
+
     final Leftovers leftovers;
 
     private final KeySpace keys;
@@ -104,11 +107,15 @@ final class Draft {
     }
 
     void removeRange(long from, long count) {
-        if (changing() == trees && trees.type == ValueType.SORTED_SET && count >= Leftovers.RANGE_MIN) {
+        long kept = changing().count() - count;
+        if (form != trees || trees.type != ValueType.SORTED_SET || count < Leftovers.RANGE_MIN) {
+            form.removeRange(from, count);
+        } else if (kept <= Math.min(count, REBUILT_MAX)) {
+            trees.cutRange(from, count);
+            keys.pages.release(trees.rebuildMembers());
+        } else {
             leftovers.add(key, keyLength, trees.order.root, from, count);
             trees.cutRange(from, count);
-        } else {
-            form.removeRange(from, count);
         }
     }
 

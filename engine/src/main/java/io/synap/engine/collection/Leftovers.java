@@ -19,23 +19,24 @@ final class Leftovers {
     /** Further ranges are removed at once. */
     private static final int RANGES_MAX = 1024;
 
-    /** The members of an earlier version of a tree, to which it holds a reference. */
+    /** The members of an earlier version of a tree, to which it holds a reference. Those that are done are cut out, which frees their pages. */
     private static final class Range {
         private final byte[] key;
-        private final long root;
-        private final long end;
-        private long next;
+        private final long from;
+        private long root;
+        private long count;
 
         Range(byte[] key, long root, long from, long count) {
             this.key = key;
             this.root = root;
-            this.next = from;
-            this.end = from + count;
+            this.from = from;
+            this.count = count;
         }
     }
 
     private final KeySpace keys;
     private final Deque<Range> ranges = new ArrayDeque<>();
+    private final TreeEditor editor;
     private final Trees set;
     private final Path removed = new Path(true);
     private final Item item = new Item();
@@ -43,6 +44,7 @@ final class Leftovers {
 
     Leftovers(KeySpace keys, TreeEditor editor) {
         this.keys = keys;
+        this.editor = editor;
         this.set = new Trees(editor);
     }
 
@@ -52,15 +54,16 @@ final class Leftovers {
         ranges.add(new Range(Memory.toArray(name, nameLength), root, from, count));
     }
 
-    /** Handles about this many members; returns true if more are left. No collection may be in the middle of a change. */
+    /** Handles about this many members; returns false if there were none. No collection may be in the middle of a change. */
     boolean remove(long most) {
         while (ranges.size() > RANGES_MAX) {
             var _ = remove(ranges.removeLast(), Long.MAX_VALUE);
         }
-        if (!ranges.isEmpty() && remove(ranges.getFirst(), most)) {
+        boolean any = !ranges.isEmpty();
+        if (any && remove(ranges.getFirst(), most)) {
             ranges.removeFirst();
         }
-        return !ranges.isEmpty();
+        return any;
     }
 
     /** Returns true if the range is done. */
@@ -71,14 +74,18 @@ final class Leftovers {
         long entry = slot == 0 ? 0 : KeySpace.entryAt(slot);
         if (entry != 0 && Entry.has(entry, Entry.TREES) && Entry.type(entry) == ValueType.SORTED_SET) {
             set.open(entry);
-            for (long done = 0; done < most && range.next < range.end && set.hasLeftovers(); done++) {
-                removed.root = range.root;
-                removed.seek(range.next++);
+            removed.root = range.root;
+            long done = 0;
+            while (done < Math.min(most, range.count) && set.hasLeftovers()) {
+                removed.seek(range.from + done++);
                 removed.read(item);
                 set.removeLeftover(item);
             }
             var _ = set.putRoots(Entry.value(entry));
-            if (range.next < range.end && set.hasLeftovers()) {
+            editor.removeRange(removed, range.from, done);
+            range.root = removed.root;
+            range.count -= done;
+            if (range.count > 0 && set.hasLeftovers()) {
                 return false;
             }
         }

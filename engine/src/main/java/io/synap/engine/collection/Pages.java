@@ -18,6 +18,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 public final class Pages {
     private static final int FREED_PER_NEW_PAGE = 2;
     private static final int FREED_PER_TIDY = 32;
+    /** A compaction needs this many pages less than at the peak, and a quarter less. */
+    private static final int COMPACTED_PAGES_MIN = 128;
 
     final LargeValues larges;
 
@@ -27,6 +29,9 @@ public final class Pages {
     private final Queue<Long> closed = new ConcurrentLinkedQueue<>();
 
     private long unused;
+    private long allocated;
+    /** The most pages that were allocated at once since the last compaction. */
+    private long peak;
 
     public Pages(PagePool pool) {
         this.slab = new Slab(pool);
@@ -56,18 +61,34 @@ public final class Pages {
 
     private long allocate() {
         var _ = freeUnused(FREED_PER_NEW_PAGE);
+        return take();
+    }
+
+    private long take() {
+        allocated++;
+        peak = Math.max(peak, allocated);
         return slab.allocate(Page.BYTES);
+    }
+
+    /** Whether a {@link Compaction} pays; then it must follow. */
+    boolean beginCompaction() {
+        if (unused != 0 || peak - allocated < Math.max(COMPACTED_PAGES_MIN, peak / 4)) {
+            return false;
+        }
+        peak = allocated;
+        return slab.pageBytes() > allocated * Page.BYTES * 5 / 4;
     }
 
     /** A copy that holds no references; {@link #free} must follow. */
     long plainCopy(long page) {
-        long copy = slab.allocate(Page.BYTES);
+        long copy = take();
         Memory.copy(page, copy, Page.BYTES);
         return copy;
     }
 
     /** Frees a page whose records have moved or are removed. */
     void free(long page) {
+        allocated--;
         slab.free(page);
     }
 
@@ -159,7 +180,7 @@ public final class Pages {
             for (int at = referringSlots(page) - 1; at >= 0; at--) {
                 releaseRecord(page, at);
             }
-            slab.free(page);
+            free(page);
         }
         return unused != 0;
     }

@@ -260,6 +260,18 @@ final class Trees extends Form {
         editor().removeRange(order, from, count);
     }
 
+    /** Makes the first tree of a sorted set from the second; returns its old root, to be released. */
+    long rebuildMembers() {
+        long old = members.root;
+        members.root = 0;
+        for (long rank = 0; rank < count(); rank++) {
+            seek(rank);
+            long hash = Path.keyOf(item.member);
+            editor().put(members, Page.PAIRS, hash, item, members.search(hash, item, 0));
+        }
+        return old;
+    }
+
     private TreeEditor editor() {
         return Objects.requireNonNull(editor);
     }

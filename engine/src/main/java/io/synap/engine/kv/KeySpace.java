@@ -169,8 +169,8 @@ public final class KeySpace {
     public boolean tidy() {
         boolean more = freeRetired();
         more |= largeValues.bury(BURIALS_PER_TIDY);
-        more |= collections != null && collections.tidy();
         more |= pages.tidy();
+        more |= collections != null && collections.tidy();
         more |= entries.empty(this::move);
         more |= images.isEmpty() && table.mergeSparse();
         more |= table.emptyPages();

@@ -122,6 +122,11 @@ public final class Slab {
         return SizeClasses.classOf(bytes) == Memory.getInt(block & -PagePool.PAGE_BYTES);
     }
 
+    /** Whether a used block should be moved, by an owner that cannot be a {@link Tenant}. */
+    public static boolean isInSparsePage(long block) {
+        return isSparse(Memory.getInt((block & -PagePool.PAGE_BYTES) + LIST));
+    }
+
     /**
      * Moves a few blocks out of sparse pages if there are many. Every used block must belong to the tenant. False if
      * there was nothing to do.
