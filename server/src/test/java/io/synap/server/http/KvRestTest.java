@@ -2,6 +2,12 @@ package io.synap.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.CollectionOperation;
+import io.synap.protocol.operation.CollectionVerb;
+import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.operation.ValueType;
+import io.synap.server.node.Access;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +49,27 @@ final class KvRestTest {
             }
         }
         assertThat(wrong).isEmpty();
+    }
+
+    @Test
+    void aCollectionHasNoValueButCanBeReplacedByOne() {
+        Access access = server.node().newAccess();
+        long push = access.scratch(100);
+        List<CollectionOperation.Item> items = List.of(new CollectionOperation.Member(Bytes.utf8("item")));
+        OperationCodec.encode(
+                new CollectionOperation(CollectionVerb.PUT, ValueType.LIST, Bytes.utf8("~list"), 0, 0, 0, items), push);
+        access.write(push, Access.noSink());
+
+        talk("""
+            GET  /api/v1/kv/~list                          -> 409 WRONG_TYPE
+            GET  /api/v1/kv/~list/strlen                   -> 409 WRONG_TYPE
+            POST /api/v1/kv/~list/getdel                   -> 409 WRONG_TYPE
+            PUT  /api/v1/kv/~list {'value':'x','get':true} -> 409 WRONG_TYPE
+            POST /api/v1/kv/mget {'keys':['~list']}        -> 200 {'data':[{'key':'~list','found':false}]}
+            GET  /api/v1/kv/~list/type                     -> 200 {'type':'list'}
+            GET  /api/v1/kv?prefix=~                       -> 200 {'data':[{'key':'~list','version':#,'length':1,'type':'list'}],'metadata':{'limit':100,'cursor':null}}
+            PUT  /api/v1/kv/~list {'value':'x'}            -> 200 {'key':'~list','version':#,'created':false}
+            """);
     }
 
     @Test

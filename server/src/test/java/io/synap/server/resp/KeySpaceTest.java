@@ -25,6 +25,13 @@ class KeySpaceTest {
     }
 
     @Test
+    void commandsForStringsTreatACollectionAsInRedis() throws IOException {
+        try (Peers peers = Peers.redis(2)) {
+            peers.play("/resp/strings-and-collections.txt");
+        }
+    }
+
+    @Test
     void everyReplyOfARandomSessionIsTheSame() throws IOException {
         try (Peers peers = Peers.redis(2)) {
             RandomKeys commands = new RandomKeys(peers.random());
