@@ -78,7 +78,14 @@ class CollectionModelTest {
     }
 
     private void run(int steps) throws IOException {
-        System.out.println("CollectionModelTest: -Dsynap.seed=" + seed);
+        try {
+            play(steps);
+        } catch (AssertionError | RuntimeException failure) {
+            throw new AssertionError("with -Dsynap.seed=" + seed, failure);
+        }
+    }
+
+    private void play(int steps) throws IOException {
         for (int step = 0; step < steps; step++) {
             store.now += random.nextInt(3);
             model.values().forEach(each -> each.expire(store.now));
