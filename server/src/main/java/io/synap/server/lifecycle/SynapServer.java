@@ -240,8 +240,8 @@ public final class SynapServer {
                 new RespWiring(live, operations, telemetry, opened, copies),
                 () -> new RespMetricsWiring(telemetry, tracing.tracing()));
         RespWiring.follow(edge, config, live);
+        resp = edge;
         if (config.resp().enabled()) {
-            resp = edge;
             respPort = Edges.await(
                     edge.start(), "resp", config.resp().host(), config.resp().port());
         }
@@ -251,14 +251,9 @@ public final class SynapServer {
         services = wiring.services(control, opened, rooms.live(), rooms.completions(), logs.service());
         logs.open(services, events, vertx, group != null);
         if (config.http().enabled()) {
+            PeerTls peers = config.tls().http() ? tls.peers() : PeerTls.NONE;
             http = Edges.await(
-                    HttpEdge.start(
-                            vertx,
-                            wiring.setup(
-                                    services,
-                                    tls.http(),
-                                    config.tls().http() ? tls.peers() : PeerTls.NONE,
-                                    tracing.tracing())),
+                    HttpEdge.start(vertx, wiring.setup(services, tls.http(), peers, tracing.tracing())),
                     "http",
                     config.http().host(),
                     config.http().port());
@@ -361,7 +356,7 @@ public final class SynapServer {
         if (edge != null) {
             line.append(" http=").append(config.http().host()).append(':').append(edge.port());
         }
-        if (resp != null) {
+        if (respPort != 0) {
             line.append(" resp=").append(config.resp().host()).append(':').append(respPort);
         }
         return line.append(" data=")
@@ -456,9 +451,10 @@ public final class SynapServer {
         }
         clean &= leaveCluster();
         changes.close();
+        // First, because it ends the long scripts of all transports, which need their event loops for that.
+        boolean stopped = Edges.stop("resp", resp == null ? null : resp.stop());
         closeEmbedded();
-        boolean stopped = Edges.stop("http", http == null ? null : http.stop());
-        stopped &= Edges.stop("resp", resp == null ? null : resp.stop());
+        stopped &= Edges.stop("http", http == null ? null : http.stop());
         tls.close();
         rooms.completions().close();
         if (accounts != null) {

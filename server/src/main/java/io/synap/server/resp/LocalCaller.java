@@ -104,13 +104,13 @@ final class LocalCaller implements Caller {
     }
 
     private void postpone() {
-        Progress begun = progress;
-        if (awaitsLog && begun == null && !hasBegun) {
+        Progress started = progress;
+        if (awaitsLog && started == null && !hasBegun) {
             throw new LogFull();
         }
-        if (begun != null) {
-            begun.endSlice();
-            gathered(begun.gatheredBytes());
+        if (started != null) {
+            started.endSlice();
+            gathered(started.gatheredBytes());
         }
         if (awaitsLog) {
             access.whenLogSpace(() -> loop.eventLoop().execute(() -> later(this::slice)));

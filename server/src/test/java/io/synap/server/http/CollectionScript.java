@@ -30,7 +30,7 @@ final class CollectionScript {
         hash.scan {'key':'h','pattern':'a*'} -> {'data':[{'field':'a','value':'3.5'}],'metadata':{'limit':100,'cursor':null}}
         hash.expire {'key':'h','fields':['a','no'],'ttl':600} -> {'results':[1,-2]}
         hash.pexpire {'key':'h','fields':['a'],'ttl_ms':900000,'gt':true} -> {'results':[1]}
-        hash.expireat {'key':'h','fields':['a'],'expire_at':4102444800,'nx':true} -> {'results':[0]}
+        hash.expireat {'key':'h','fields':['a'],'expire_at':4102444700,'xx':true} -> {'results':[1]}
         hash.pexpireat {'key':'h','fields':['a'],'expire_at_ms':4102444800000} -> {'results':[1]}
         hash.persist {'key':'h','fields':['a']} -> {'results':[1]}
         hash.ttl {'key':'h','fields':['a','no']} -> {'results':[-1,-2]}
@@ -202,7 +202,9 @@ final class CollectionScript {
         kv.del {'key':'t1','client_id':'c'} -> {'success':true,'queued':true}
         kv.get {'key':'t1','client_id':'c'} -> 'a'
         transaction.exec {'client_id':'c'} -> {'success':true,'results':[{'deleted':true,'key':'t1'}]}
-        transaction.discard {'client_id':'c'} -> INVALID_ARGUMENT
+        transaction.discard {'client_id':'d'} -> INVALID_ARGUMENT
+        transaction.multi {'client_id':'d'} -> {'success':true,'message':'Transaction started'}
+        transaction.discard {'client_id':'d'} -> {'success':true,'message':'Transaction discarded'}
         """;
 
     /**

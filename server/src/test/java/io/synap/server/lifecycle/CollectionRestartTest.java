@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
+import io.synap.protocol.Slots;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.SessionId;
 import io.synap.replication.log.LogFollower;
 import io.synap.replication.log.OperationLog;
+import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.http.SessionSpeaker;
 import java.io.IOException;
@@ -28,15 +30,7 @@ class CollectionRestartTest {
 
     @Test
     void aRequestIsOneRecordAndIsExecutedOnceAcrossRestarts(@TempDir Path folder) throws IOException {
-        SynapConfig config = SynapConfig.load(
-                null,
-                Map.of(),
-                List.of(
-                        "persistence.dir=" + folder,
-                        "persistence.fsync=always",
-                        "http.port=0",
-                        "resp.enabled=false",
-                        "server.event_loops=1"));
+        SynapConfig config = config(folder);
         // The second start reads the log, and the third a snapshot.
         for (int start = 1; start <= 3; start++) {
             SynapServer server = TestServer.start(config);
@@ -61,6 +55,35 @@ class CollectionRestartTest {
                 server.close();
             }
         }
+    }
+
+    @Test
+    void theStopOfTheServerEndsALongScriptOfAnEmbeddedClient(@TempDir Path folder) throws IOException {
+        SynapServer server = TestServer.start(config(folder));
+        try (SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
+            var _ = embedded.command(
+                    "script.eval", new Arguments().text("script", "redis.call('set','k',1) while true do end"));
+            Eventually.until(() -> TestServer.node(server)
+                    .engine()
+                    .shard(Slots.shardOf(new byte[] {'k'}))
+                    .locking()
+                    .isHeldLong());
+            assertThat(server.close()).isTrue();
+        } finally {
+            server.close();
+        }
+    }
+
+    private static SynapConfig config(Path folder) {
+        return SynapConfig.load(
+                null,
+                Map.of(),
+                List.of(
+                        "persistence.dir=" + folder,
+                        "persistence.fsync=always",
+                        "http.port=0",
+                        "resp.enabled=false",
+                        "server.event_loops=1"));
     }
 
     /** The number of operations in each record that has a reply. */
