@@ -70,7 +70,9 @@ final class RandomPubSub {
                 for (RawConnection each : clients) {
                     all.append("--\n").append(untilMark(each, "mark again " + i));
                 }
-                seen.add(all.toString().replaceAll("id\r\n:\\d+", "id"));
+                seen.add(all.toString()
+                        .replaceAll("id\r\n:\\d+", "id")
+                        .replaceAll("version\r\n\\$\\d+\r\n[.\\d]+", "version"));
             }
         } finally {
             for (RawConnection each : clients) {
