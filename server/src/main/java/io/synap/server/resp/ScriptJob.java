@@ -13,6 +13,7 @@ import io.synap.server.script.Invocation;
 import io.synap.server.script.Output;
 import io.synap.server.script.ScriptLimits;
 import io.synap.server.script.Stop;
+import io.synap.server.security.Rights;
 import io.synap.server.socket.TimeSlices;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -87,14 +88,19 @@ final class ScriptJob implements Runnable, Host {
         return ended;
     }
 
-    /** Returns false if KILL is refused, because the script has written. Thread-safe. */
-    synchronized boolean stop(Stop why) {
-        if (why == Stop.KILL && calls.hasWritten()) {
+    /** Returns false, and lets the script continue, if it has written. Thread-safe. */
+    synchronized boolean stopUnlessWritten(Stop why) {
+        if (calls.hasWritten()) {
             return false;
         }
+        stop(why);
+        return true;
+    }
+
+    /** Thread-safe. */
+    synchronized void stop(Stop why) {
         stopped = why;
         interpreter.control().demand(why);
-        return true;
     }
 
     @Override
@@ -190,7 +196,9 @@ final class ScriptJob implements Runnable, Host {
         } finally {
             loop.executing(false);
             dropped.discard();
+            // Named commands can share the access.
             access.select(0);
+            access.rooms().actFor(Rights.NONE);
             access.endBatch();
         }
     }

@@ -22,6 +22,9 @@ final class Scripts {
     private static final int JOBS_MAX = 1000;
     private static final long JOB_BYTES_MAX = 64L << 20;
 
+    /** How long a server that stops waits for the scripts that have written. */
+    private static final int STOP_SECONDS_MAX = 10;
+
     private final ScriptCache cache = new ScriptCache();
     private final Libraries libraries;
     private final ThreadPoolExecutor workers = new ThreadPoolExecutor(
@@ -96,7 +99,7 @@ final class Scripts {
         List<ScriptJob> running = jobs(functions);
         boolean killed = false;
         for (ScriptJob job : running) {
-            killed |= job.stop(Stop.KILL);
+            killed |= job.stopUnlessWritten(Stop.KILL);
         }
         if (killed) {
             call.reply().ok();
@@ -118,7 +121,17 @@ final class Scripts {
             running = List.copyOf(jobs);
         }
         workers.shutdown();
-        running.forEach(job -> job.stop(Stop.SHUTDOWN));
+        for (ScriptJob job : running) {
+            if (!job.stopUnlessWritten(Stop.SHUTDOWN)) {
+                var _ = job.ended()
+                        .copy()
+                        .orTimeout(STOP_SECONDS_MAX, TimeUnit.SECONDS)
+                        .exceptionally(_ -> {
+                            job.stop(Stop.SHUTDOWN);
+                            return null;
+                        });
+            }
+        }
         return CompletableFuture.allOf(running.stream().map(ScriptJob::ended).toArray(CompletableFuture<?>[]::new));
     }
 }

@@ -119,6 +119,23 @@ class HeldShardTest {
     }
 
     @Test
+    void namedCommandLeavesARoomAloneWhileAScriptSharesItsEventLoop() throws IOException {
+        server.redis("XADD", "beside", "1-1", "data", "kept");
+        CompletableFuture<JsonNode> script = ask("""
+            POST /api/v1/command {"command":"script.eval","payload":{"script":"redis.call('publish', 'started', '') \
+            while redis.call('pubsub', 'numsub', 'go')[2] == 0 do for i = 1, 1e4 do end end"}}\
+            """);
+        Eventually.until(() -> String.valueOf(server.redis("SCRIPT", "KILL")).contains("UNKILLABLE"));
+        for (int i = 0; i < 20; i++) {
+            server.ask("POST /api/v1/command {\"command\":\"kv.del\",\"payload\":{\"key\":\"beside\"}}");
+        }
+        try (RespClient _ = sent("SUBSCRIBE", "go")) {
+            assertThat(script.join().has("http_status")).isFalse();
+        }
+        assertThat(server.redis("XLEN", "beside")).isEqualTo(1L);
+    }
+
+    @Test
     void requestsAreRefusedAfterTheLimit() {
         try (Hold _ = new Hold(50)) {
             assertThat(server.redis("INCR", "{held}n")).asString().contains("BUSY Redis is busy running a script");

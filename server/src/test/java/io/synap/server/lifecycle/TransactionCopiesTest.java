@@ -2,6 +2,7 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.Eventually;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,6 +62,32 @@ class TransactionCopiesTest {
         try (ProgramServer server = new ProgramServer(torn, SMALL_FILES)) {
             assertThat(server.redis("MGET", "a", "b", "last")).isEqualTo(List.of("1", "1", "complete"));
             assertThat(server.redis("XLEN", "room")).isEqualTo(1L);
+        }
+    }
+
+    @Test
+    void serverThatStopsLetsAScriptFinishItsWrites() throws IOException {
+        try (ProgramServer server = new ProgramServer(folder, SMALL_FILES);
+                RespClient writer = new RespClient(server.respPort())) {
+            writer.send(
+                    "EVAL",
+                    "redis.call('set', 'a', 1) while redis.call('pubsub', 'numsub', 'go')[2] == 0 do for i = 1, 1e4 do"
+                            + " end end redis.call('set', 'b', 1)",
+                    "0");
+            writer.flush();
+            Eventually.until(
+                    () -> String.valueOf(server.redis("SCRIPT", "KILL")).contains("UNKILLABLE"));
+            try (RespClient other = new RespClient(server.respPort())) {
+                CompletableFuture<Void> stopped = CompletableFuture.runAsync(server::close, Thread::startVirtualThread);
+                // It ends when the server begins to stop its scripts.
+                other.call("EVAL", "while true do end", "0");
+                other.send("SUBSCRIBE", "go");
+                other.flush();
+                stopped.join();
+            }
+        }
+        try (ProgramServer server = new ProgramServer(folder, SMALL_FILES)) {
+            assertThat(server.redis("MGET", "a", "b")).isEqualTo(List.of("1", "1"));
         }
     }
 
