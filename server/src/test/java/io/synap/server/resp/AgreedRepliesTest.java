@@ -128,6 +128,8 @@ class AgreedRepliesTest {
             server.majority().hold();
             try {
                 writer.send(command + "\r\n");
+                // Before DEL there are as many keys as after the next write.
+                Eventually.until(() -> server.node().engine().keyCount() == keys);
                 execute(server, writer, "written", keys + 1);
                 reader.send("GET {a}key\r\n");
                 execute(server, writer, "read", keys + 2);
