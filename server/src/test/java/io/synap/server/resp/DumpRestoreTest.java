@@ -2,14 +2,19 @@ package io.synap.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.protocol.rdb.Crc64;
 import io.synap.protocol.rdb.Item;
 import io.synap.protocol.rdb.Item.StreamId;
 import io.synap.protocol.rdb.Payload;
 import io.synap.protocol.rdb.PayloadWriter;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -86,7 +91,10 @@ final class DumpRestoreTest {
         Item event = new Item.Event(new StreamId(1, 1), List.of(name, name));
         Item counters = new Item.Counters(new StreamId(9, 9), 2, StreamId.ZERO);
         Item group = new Item.Group(name, StreamId.ZERO, 0);
+        Item reader = new Item.Reader(name, name, 0);
+        Item pending = new Item.Pending(name, name, new StreamId(1, 1), 0, 1);
         Map<List<Item>, String> refusals = Map.of(
+                List.of(event, counters, group, reader, pending, reader, pending), "-ERR Bad data format",
                 List.of(event, event, counters), "-ERR Bad data format",
                 List.of(event, counters, group, group), "-ERR Bad data format",
                 List.of(new Item.Scored(name, Double.NaN)), "-ERR Bad data format",
@@ -104,6 +112,45 @@ final class DumpRestoreTest {
             }
             peers.same("RESTORE", "k", "0", text(Payload.ofLibraries(List.of(name))), "REPLACE");
             assertThat(new RedisData(ours).content()).isEqualTo(before);
+        }
+    }
+
+    /** The checksum is made right again, so that the content is read. */
+    @Test
+    void changedPayloadIsRefusedOrGivesAKeyThatWorks() throws IOException {
+        try (Peers peers = Peers.redis(2)) {
+            new RedisData(peers.theirs())
+                    .run(
+                            "HSET hash a 1 b 2",
+                            "ZADD sorted 1.5 a 2 b",
+                            "SADD set 1 2",
+                            "RPUSH list " + "ab".repeat(30),
+                            "XADD stream 1-1 a b",
+                            "XADD stream 2-1 c d",
+                            "XGROUP CREATE stream g 0",
+                            "XREADGROUP GROUP g ann STREAMS stream >",
+                            "XDEL stream 1-1");
+            RawConnection ours = peers.ours();
+            SplittableRandom random = peers.random();
+            for (String key : List.of("hash", "sorted", "set", "list", "stream")) {
+                byte[] intact = dump(peers.theirs(), key).getBytes(StandardCharsets.ISO_8859_1);
+                int end = intact.length - Long.BYTES;
+                for (int i = 0; i < end * Integer.getInteger("synap.rounds", 1); i++) {
+                    ByteBuffer changed = ByteBuffer.wrap(intact.clone()).order(ByteOrder.LITTLE_ENDIAN);
+                    changed.put(i % end, (byte) random.nextInt(256));
+                    changed.putLong(end, Crc64.update(0, changed.slice(0, end)));
+                    String hex = HexFormat.of().formatHex(changed.array());
+
+                    String reply = ours.call("RESTORE", "k", "0", text(changed.array()), "REPLACE");
+                    if (reply.startsWith("+")) {
+                        reply = ours.call("RESTORE", "copy", "0", dump(ours, "k"), "REPLACE");
+                        assertThat(reply).as(hex).startsWith("+");
+                    }
+                    assertThat(reply)
+                            .as(hex)
+                            .containsAnyOf("+OK", "Bad data format", "version or checksum", "cannot be restored");
+                }
+            }
         }
     }
 
