@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The server's tests exchange payloads and files with Redis and Valkey. These cover what those servers do not write. */
-final class PayloadTest {
+final class RdbPayloadTest {
 
     private static final int STRING_BYTES_MAX = 1024;
 
