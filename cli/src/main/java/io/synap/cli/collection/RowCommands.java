@@ -45,6 +45,8 @@ public final class RowCommands {
 
     private static CommandGroup scripts() {
         CommandGroup group = group("script", "Run Lua scripts and transactions.");
+        group.command("flush", "Empty the cache of scripts.").calls("script.flush", Printer.result());
+        group.command("kill", "Stop the long scripts that have not written.").calls("script.kill", Printer.result());
         group.command("transaction", "Execute several commands as one. Exit code 1 if a watched key has changed.")
                 .with(Parameter.json("COMMANDS", "commands", "A JSON list of {command, payload}."))
                 .with(Parameter.json("--watch JSON", "watch", "The version that each of these keys must have."))

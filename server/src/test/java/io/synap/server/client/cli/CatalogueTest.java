@@ -306,6 +306,8 @@ class CatalogueTest {
         set.stats                    set stats
         sortedset.stats              sortedset stats
         redis.call                   command
+        script.flush                 script flush
+        script.kill                  script kill
         redis.call_ro                command
         transaction.discard          command
         transaction.exec             command
