@@ -59,12 +59,24 @@ class ObservationTest {
 
     @Test
     void collectionsAndDatabasesPublishTheSameEvents() throws IOException {
-        try (Peers peers = Peers.redis(2)) {
-            assertThat(events(peers.ours())).isEqualTo(events(peers.theirs()));
+        try (Peers peers = Peers.redis(2);
+                RespTestServer server = RespTestServer.start();
+                PublishedNotices published = new PublishedNotices(server.node());
+                RawConnection ours = new RawConnection(server.port());
+                RawConnection subscriber = new RawConnection(peers.theirs().port())) {
+            subscriber.call("PSUBSCRIBE", "__keyspace@*");
+            change(peers.theirs());
+            change(ours);
+            String expected;
+            do {
+                String[] lines = subscriber.reply().split("\r\n", -1);
+                expected = lines[6] + " " + lines[8];
+                assertThat(published.next()).isEqualTo(expected);
+            } while (!expected.endsWith(":end set"));
         }
     }
 
-    private static List<String> events(RawConnection client) throws IOException {
+    private static void change(RawConnection client) throws IOException {
         String commands = """
             hset h a 1 b 2; hsetnx h c 3; hincrby h a 1; hincrbyfloat h a 1.5; hdel h a b; rename h g; copy g h; hdel g c
             rpush l a b c d; lpush l z; linsert l before a y; lset l 0 x; lrem l 1 x; lpop l; rpop l; lmove l m left right; ltrim l 1 0
@@ -74,17 +86,10 @@ class ObservationTest {
             setbit bits 3 1; pfadd count a; multi; set one 1; del bits; exec; select 2; lpush l a; move l 5; set end 1
             """;
         client.call("CONFIG", "SET", "notify-keyspace-events", "KA");
-        try (RawConnection subscriber = new RawConnection(client.port())) {
-            subscriber.call("PSUBSCRIBE", "__keyspace@*");
+        try {
             for (String command : commands.strip().split("; |\n", -1)) {
                 assertThat(client.call(command.split(" ", -1))).as(command).doesNotStartWith("-");
             }
-            List<String> events = new ArrayList<>();
-            do {
-                String[] lines = subscriber.reply().split("\r\n", -1);
-                events.add(lines[6] + " " + lines[8]);
-            } while (!events.getLast().endsWith(":end set"));
-            return events;
         } finally {
             client.call("CONFIG", "SET", "notify-keyspace-events", "");
         }
