@@ -1,6 +1,7 @@
 package io.synap.protocol.state;
 
 import io.synap.protocol.Slots;
+import io.synap.protocol.operation.Numbering;
 import java.util.stream.IntStream;
 
 /**
@@ -17,9 +18,12 @@ public interface StateMachine {
         return sequence(shard);
     }
 
-    /** The sum of {@link #appliedSequence} of all shards. */
+    /** The number of operations up to {@link #appliedSequence} in all shards; skipped numbers do not count. */
     default long appliedOperations() {
-        return IntStream.range(0, Slots.SHARDS).mapToLong(this::appliedSequence).sum();
+        return IntStream.range(0, Slots.SHARDS)
+                .mapToLong(this::appliedSequence)
+                .map(Numbering::count)
+                .sum();
     }
 
     /** The time of the shard's last operation, milliseconds since 1970. */
