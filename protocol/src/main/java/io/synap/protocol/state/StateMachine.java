@@ -1,9 +1,5 @@
 package io.synap.protocol.state;
 
-import io.synap.protocol.Slots;
-import io.synap.protocol.operation.Numbering;
-import java.util.stream.IntStream;
-
 /**
  * A deterministic state, split into {@link io.synap.protocol.Slots#SHARDS} shards. Each shard counts the operations
  * applied to it as its <em>sequence</em>. Thread-safe: it takes each shard's lock itself. While a shard is restored or
@@ -16,14 +12,6 @@ public interface StateMachine {
     /** As {@link #sequence}, for figures: it does not wait for a long script, and counts its operations before they are logged. */
     default long appliedSequence(int shard) {
         return sequence(shard);
-    }
-
-    /** The number of operations up to {@link #appliedSequence} in all shards; skipped numbers do not count. */
-    default long appliedOperations() {
-        return IntStream.range(0, Slots.SHARDS)
-                .mapToLong(this::appliedSequence)
-                .map(Numbering::count)
-                .sum();
     }
 
     /** The time of the shard's last operation, milliseconds since 1970. */

@@ -2,6 +2,7 @@ package io.synap.replication.history;
 
 import io.synap.protocol.Slots;
 import io.synap.protocol.operation.Numbering;
+import io.synap.protocol.state.StateMachine;
 import java.util.Arrays;
 import java.util.function.LongBinaryOperator;
 import java.util.stream.Collectors;
@@ -34,6 +35,13 @@ public final class SequenceVector {
 
     public long[] toArray() {
         return sequences.clone();
+    }
+
+    /** What a machine has applied. It does not wait for shards that are held for long. */
+    public static SequenceVector applied(StateMachine machine) {
+        long[] sequences = new long[Slots.SHARDS];
+        Arrays.setAll(sequences, machine::appliedSequence);
+        return new SequenceVector(sequences);
     }
 
     /** The number of operations up to this position in all shards. */

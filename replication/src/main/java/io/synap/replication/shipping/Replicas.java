@@ -1,5 +1,6 @@
 package io.synap.replication.shipping;
 
+import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.OperationLog;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -98,7 +99,7 @@ public final class Replicas {
     /** All known replicas by their names. */
     public List<ReplicaStatus> status() {
         List<ReplicaStatus> list = new ArrayList<>();
-        long operations = source.machine().appliedOperations();
+        long operations = SequenceVector.applied(source.machine()).total();
         long now = timing.stateMillis().getAsLong();
         all.values().forEach(each -> list.add(each.status(operations, now, source.log())));
         list.sort(Comparator.comparing(ReplicaStatus::name));

@@ -367,7 +367,7 @@ final class Storage implements Stored, AutoCloseable {
 
     @Override
     public long operations() {
-        return engine.appliedOperations();
+        return SequenceVector.applied(engine).total();
     }
 
     /**
