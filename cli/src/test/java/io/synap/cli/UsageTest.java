@@ -46,7 +46,8 @@ final class UsageTest {
                 "ping                                   | 'synap' has no command 'ping'        | did you mean health?",
                 "--server db1 kv get a                  | '--server' must follow the command   | 'synap --help'",
                 "kv gte a                               | 'synap kv' has no command 'gte'      | did you mean get?",
-                "mget a                                 | 'synap' has no command 'mget'        | did you mean kv mget?",
+                "mget a                                 | 'synap' has no command 'mget'        | did you mean hash"
+                        + " mget or kv mget?",
                 "kv get a --rwa                         | 'synap kv get' has no option '--rwa' | did you mean --raw?",
                 "kv get a -o jsn                        | 'jsn' is not a value of --output     | did you mean json?",
                 "kv get a --color=alwas                 | 'alwas' is not a value of --color    | did you mean always?",

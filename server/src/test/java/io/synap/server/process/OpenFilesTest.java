@@ -58,7 +58,7 @@ class OpenFilesTest {
 
     @Test
     void aLimitThatLeavesNothingForClientsIsRefused() {
-        assertThat(ServerProcess.refusedWithFiles(140, folder.resolve("data")))
+        assertThat(ServerProcess.refusedWithFiles(160, folder.resolve("data")))
                 .contains("the limit of open files allows no clients");
     }
 
