@@ -1,8 +1,8 @@
 package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
+import io.synap.server.Eventually;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -44,7 +44,8 @@ class ScriptCopiesTest {
 
             primary.redis("FUNCTION", "LOAD", "REPLACE", LIBRARY.replace("NAME", "second"));
             replica.awaitCopyOf(primary);
-            await().until(() -> Objects.equals(replica.redis("FCALL", "second", "1", "r"), primary.redis("GET", "r")));
+            Eventually.holds(
+                    () -> Objects.equals(replica.redis("FCALL", "second", "1", "r"), primary.redis("GET", "r")));
         }
         try (ProgramServer restarted = new ProgramServer(folder.resolve("one"), SMALL_FILES)) {
             assertThat(restarted.redis("FCALL", "second", "1", "r")).isEqualTo(random);

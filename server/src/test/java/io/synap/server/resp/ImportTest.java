@@ -1,13 +1,13 @@
 package io.synap.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.synap.cli.ClientCommands;
 import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.Connections;
 import io.synap.cli.command.TerminalInfo;
+import io.synap.server.Eventually;
 import io.synap.server.cli.SynapCommand;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
@@ -187,7 +187,7 @@ final class ImportTest {
         Path file = saved();
         startSynap();
         new RedisData(ours).run("SET same 1", "SET other 2", "RPUSH long:list mine");
-        await().until(() -> theirs.call("EXISTS", "gone").equals(":0\r\n"));
+        Eventually.holds(() -> theirs.call("EXISTS", "gone").equals(":0\r\n"));
 
         assertThat(run(file))
                 .contains("imported 6 expired 1 libraries 0 skipped 4")

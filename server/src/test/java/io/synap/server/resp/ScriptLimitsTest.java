@@ -1,11 +1,10 @@
 package io.synap.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
+import io.synap.server.Eventually;
 import io.synap.server.script.ScriptLimits;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -60,9 +59,7 @@ class ScriptLimitsTest {
     }
 
     private void awaitReply(String prefix, String... command) {
-        await().pollInterval(Duration.ofMillis(5))
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> other.call(command).startsWith(prefix));
+        Eventually.holds(() -> other.call(command).startsWith(prefix));
     }
 
     @ParameterizedTest
