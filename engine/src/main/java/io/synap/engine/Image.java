@@ -1,6 +1,5 @@
 package io.synap.engine;
 
-import io.synap.engine.collection.TreeImages;
 import io.synap.engine.image.ImageItems;
 import io.synap.engine.image.ImageUnit;
 import io.synap.engine.image.ImageUnits;
@@ -10,6 +9,7 @@ import io.synap.engine.kv.KeySpace;
 import io.synap.engine.kv.KeyTable;
 import io.synap.engine.kv.Retired;
 import io.synap.engine.kv.Segment;
+import io.synap.engine.kv.TreeImages;
 import io.synap.engine.memory.OutOfOffHeapMemoryError;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.operation.EncodedOperation;

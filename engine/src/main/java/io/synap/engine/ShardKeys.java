@@ -1,15 +1,16 @@
 package io.synap.engine;
 
-import io.synap.engine.collection.Pages;
 import io.synap.engine.family.Family;
 import io.synap.engine.kv.AccessClock;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.EntryVisitor;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.Items;
 import io.synap.engine.kv.KeySpace;
 import io.synap.engine.kv.KeyTable;
 import io.synap.engine.kv.KeyWriter;
+import io.synap.engine.kv.Pages;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValue;
 import io.synap.engine.memory.PagePool;
@@ -20,7 +21,7 @@ import io.synap.engine.stream.StreamSpace;
  *
  * <p>Entries are identified by their address; see {@link Entry} for how long it is valid.
  */
-public abstract sealed class ShardKeys permits Shard {
+public abstract sealed class ShardKeys implements Items.Owner permits Shard {
     final Databases databases;
     private final long hashSeed;
     long time;
@@ -73,6 +74,7 @@ public abstract sealed class ShardKeys permits Shard {
     }
 
     /** The time of the last applied operation, milliseconds since 1970. */
+    @Override
     public long time() {
         return time;
     }
@@ -158,6 +160,7 @@ public abstract sealed class ShardKeys permits Shard {
     }
 
     /** The memory of the large collections. */
+    @Override
     public Pages pages() {
         return keys.pages;
     }

@@ -4,10 +4,10 @@ import static io.synap.engine.ModelCollection.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.ModelCollection.Row;
-import io.synap.engine.collection.Items;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.Items;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.memory.NativeBuffer;

@@ -2,11 +2,11 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.collection.Items;
 import io.synap.engine.family.Family;
 import io.synap.engine.family.Outcome;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.Items;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.memory.NativeBuffer;

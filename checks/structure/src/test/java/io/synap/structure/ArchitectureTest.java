@@ -178,7 +178,7 @@ final class ArchitectureTest {
         return "io.synap." + module + "..";
     }
 
-    /** Waiting for a lock is allowed: the operations of a shard are ordered by the lock. */
+    /** Waiting for a lock is allowed: the operations of a shard are ordered by the lock, which knows its holder. */
     private static boolean isIndeterminate(JavaAccess<?> access) {
         String owner = access.getTargetOwner().getName();
         String name = access.getTarget().getName();
@@ -186,7 +186,10 @@ final class ArchitectureTest {
             case "java.lang.System" ->
                 Set.of("currentTimeMillis", "nanoTime", "identityHashCode").contains(name);
             case "java.lang.Math", "java.lang.StrictMath" -> name.equals("random");
-            case "java.lang.Thread" -> !name.equals("onSpinWait");
+            case "java.lang.Thread" ->
+                !name.equals("onSpinWait")
+                        && !(access.getOriginOwner().getSimpleName().equals("ShardLock")
+                                && Set.of("currentThread", "threadId").contains(name));
             case "java.util.UUID" -> name.equals("randomUUID");
             default -> owner.startsWith("java.time.") && name.equals("now");
         };

@@ -1,6 +1,5 @@
 package io.synap.engine.kv;
 
-import io.synap.engine.collection.Items;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValues;
 import io.synap.engine.memory.SizeClasses;

@@ -1,7 +1,5 @@
 package io.synap.engine.kv;
 
-import io.synap.engine.collection.CollectionChanges;
-import io.synap.engine.collection.Pages;
 import io.synap.engine.family.Tally;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;

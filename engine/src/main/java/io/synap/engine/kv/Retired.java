@@ -1,6 +1,5 @@
 package io.synap.engine.kv;
 
-import io.synap.engine.collection.Pages;
 import io.synap.engine.memory.LargeValues;
 import io.synap.engine.memory.Slab;
 import java.util.List;

@@ -4,8 +4,8 @@ import static io.synap.server.collection.CollectionKeys.find;
 import static io.synap.server.collection.CollectionKeys.locked;
 import static io.synap.server.collection.CollectionKeys.write;
 
-import io.synap.engine.collection.Items;
 import io.synap.engine.kv.DecimalText;
+import io.synap.engine.kv.Items;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.CollectionWriter;

@@ -1,6 +1,6 @@
 package io.synap.server.collection;
 
-import io.synap.engine.collection.Items;
+import io.synap.engine.kv.Items;
 
 /** Writes the item at a cursor to a reply. */
 @FunctionalInterface

@@ -3,8 +3,8 @@ package io.synap.server.collection;
 import static io.synap.server.collection.CollectionKeys.locked;
 import static io.synap.server.collection.CollectionKeys.write;
 
-import io.synap.engine.collection.Items;
 import io.synap.engine.family.Outcome;
+import io.synap.engine.kv.Items;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.CollectionWriter;

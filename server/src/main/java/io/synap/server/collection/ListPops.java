@@ -3,7 +3,7 @@ package io.synap.server.collection;
 import static io.synap.server.collection.CollectionKeys.locked;
 import static io.synap.server.collection.CollectionKeys.write;
 
-import io.synap.engine.collection.Items;
+import io.synap.engine.kv.Items;
 import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.notify.KeyEvent;

@@ -1,7 +1,7 @@
 package io.synap.server.collection;
 
-import io.synap.engine.collection.Items;
 import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.Items;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.node.Waiters;
 

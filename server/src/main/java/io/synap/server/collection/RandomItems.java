@@ -1,6 +1,6 @@
 package io.synap.server.collection;
 
-import io.synap.engine.collection.Items;
+import io.synap.engine.kv.Items;
 import io.synap.protocol.operation.ValueType;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;

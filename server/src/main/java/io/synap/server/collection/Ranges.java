@@ -1,6 +1,6 @@
 package io.synap.server.collection;
 
-import io.synap.engine.collection.Items;
+import io.synap.engine.kv.Items;
 
 /** Replies with many items of a collection. Stateless. */
 public final class Ranges {

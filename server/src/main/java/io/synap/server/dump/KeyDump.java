@@ -1,8 +1,8 @@
 package io.synap.server.dump;
 
 import io.synap.engine.Shard;
-import io.synap.engine.collection.Items;
 import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.Items;
 import io.synap.engine.stream.Event;
 import io.synap.engine.stream.FieldCursor;
 import io.synap.engine.stream.Group;

@@ -1,7 +1,7 @@
 package io.synap.server.kv;
 
-import io.synap.engine.collection.Items;
 import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.Items;
 import io.synap.engine.stream.Room;
 import io.synap.engine.stream.RoomCopies;
 import io.synap.protocol.Slots;

@@ -21,7 +21,6 @@ import io.synap.server.notify.KeyEvent;
 import io.synap.server.security.Domain;
 import io.synap.server.security.Permission;
 import io.synap.server.security.Rights;
-import io.synap.server.value.NativeText;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -75,7 +74,7 @@ public final class RoomKeys {
 
     /** @throws SynapException NO_PERMISSION if the client lacks the permission on the room with this name, or if it is the server's */
     public void require(Permission permission, int database, byte[] name) {
-        rights.require(Domain.STREAM, permission, new NativeText().set(name));
+        rights.require(Domain.STREAM, permission, name);
         access.ensureWritable(Bytes.of(name));
         if (node.serverRooms().contain(database, name)) {
             throw new SynapException(

@@ -1,8 +1,8 @@
 package io.synap.server.resp;
 
-import io.synap.engine.collection.Items;
 import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.Items;
 import io.synap.engine.stream.Event;
 import io.synap.protocol.resp.RespText;
 

@@ -197,6 +197,13 @@ public final class Rights {
         }
     }
 
+    /** As {@link #require(Domain, Permission, NativeRange)}. */
+    public void require(Domain domain, Permission permission, byte[] name) {
+        if (!allow(domain, permission, name)) {
+            throw missing(domain, permission, shorten(new String(name, StandardCharsets.UTF_8)));
+        }
+    }
+
     /**
      * Checks all names that match a pattern, in which stars, question marks and brackets stand for other characters.
      *

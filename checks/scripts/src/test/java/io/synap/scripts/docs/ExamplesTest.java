@@ -198,7 +198,7 @@ final class ExamplesTest {
         Page wrong = Page.of("wrong", """
             ```sh
             curl localhost:15500/api/v1/queue5 -d '{"command": "kv.got"}'
-            redis-cli -p 6380 HSET a b c
+            redis-cli -p 6380 HSTE a b c
             ./synap server --set http.prot=1
             ./synap kv got a
             ./synap kv get a --tll 1s
@@ -213,7 +213,7 @@ final class ExamplesTest {
                 .containsExactly(
                         "/api/v1/queue5",
                         "kv.got",
-                        "HSET",
+                        "HSTE",
                         "http.prot",
                         "synap kv got",
                         "synap kv get --tll",

@@ -1,9 +1,9 @@
 package io.synap.server.call.kv;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.engine.collection.Items;
 import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.EntryVisitor;
+import io.synap.engine.kv.Items;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;

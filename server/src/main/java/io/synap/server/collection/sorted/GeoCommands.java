@@ -3,7 +3,7 @@ package io.synap.server.collection.sorted;
 import static io.synap.protocol.operation.ValueType.SORTED_SET;
 import static io.synap.server.collection.CollectionKeys.locked;
 
-import io.synap.engine.collection.Items;
+import io.synap.engine.kv.Items;
 import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.resp.DoubleText;
 import io.synap.server.collection.Arguments;

@@ -1,6 +1,6 @@
 package io.synap.server.collection.sorted;
 
-import io.synap.engine.collection.Items;
+import io.synap.engine.kv.Items;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.resp.DoubleText;
 import io.synap.server.collection.Arguments;

@@ -1,7 +1,7 @@
 package io.synap.server.collection.sorted;
 
-import io.synap.engine.collection.Items;
 import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.Items;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;

@@ -7,8 +7,8 @@ import static io.synap.protocol.operation.CollectionWriter.IF_PRESENT;
 import static io.synap.protocol.operation.ValueType.SORTED_SET;
 import static io.synap.server.collection.CollectionKeys.locked;
 
-import io.synap.engine.collection.Items;
 import io.synap.engine.family.Outcome;
+import io.synap.engine.kv.Items;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;

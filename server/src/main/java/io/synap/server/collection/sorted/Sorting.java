@@ -2,7 +2,7 @@ package io.synap.server.collection.sorted;
 
 import static io.synap.protocol.operation.ValueType.SORTED_SET;
 
-import io.synap.engine.collection.Items;
+import io.synap.engine.kv.Items;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;

@@ -1,4 +1,4 @@
-package io.synap.engine.collection;
+package io.synap.engine.kv;
 
 import io.synap.protocol.memory.Memory;
 

@@ -1,8 +1,5 @@
-package io.synap.engine.collection;
+package io.synap.engine.kv;
 
-import io.synap.engine.kv.Entry;
-import io.synap.engine.kv.KeySpace;
-import io.synap.engine.kv.Segment;
 import io.synap.engine.memory.Slab;
 import io.synap.protocol.memory.Memory;
 

@@ -1,7 +1,5 @@
-package io.synap.engine.collection;
+package io.synap.engine.kv;
 
-import io.synap.engine.Shard;
-import io.synap.engine.kv.Entry;
 import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.state.Sample;
@@ -20,6 +18,13 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class Items implements AutoCloseable {
+    /** The shard of a collection. */
+    public interface Owner {
+        Pages pages();
+
+        long time();
+    }
+
     private static final int PIECE_BYTES = 64 << 10;
     // What Redis keeps in a listpack.
     private static final int LISTPACK_TEXT_BYTES_MAX = 64;
@@ -70,7 +75,7 @@ public final class Items implements AutoCloseable {
     }
 
     /** Starts to read the entry of a collection in a locked shard. The entry 0 is an empty collection. */
-    public Items open(Shard shard, long entry, long now) {
+    public Items open(Owner shard, long entry, long now) {
         return open(shard.pages(), entry, Math.max(now, shard.time()));
     }
 

@@ -1,7 +1,5 @@
-package io.synap.engine.collection;
+package io.synap.engine.kv;
 
-import io.synap.engine.kv.Content;
-import io.synap.engine.kv.Entry;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.ValueType;

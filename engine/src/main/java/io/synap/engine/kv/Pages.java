@@ -1,6 +1,5 @@
-package io.synap.engine.collection;
+package io.synap.engine.kv;
 
-import io.synap.engine.kv.Entry;
 import io.synap.engine.memory.LargeValues;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.Slab;

@@ -1,4 +1,4 @@
-package io.synap.engine.collection;
+package io.synap.engine.kv;
 
 import static io.synap.protocol.operation.CollectionWriter.IF_ABSENT;
 import static io.synap.protocol.operation.CollectionWriter.IF_GREATER;
@@ -9,8 +9,6 @@ import static io.synap.protocol.operation.CollectionWriter.REPLACE;
 import static io.synap.protocol.operation.CollectionWriter.WITH_DEADLINES;
 
 import io.synap.engine.family.Outcome;
-import io.synap.engine.kv.Entry;
-import io.synap.engine.kv.KeySpace;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.BodyReader;
 import io.synap.protocol.operation.CollectionVerb;
