@@ -22,29 +22,51 @@ NUMBERED = _names(
     queue="ack extend mpublish nack publish reject",
     stream="ack extend mpublish nack publish reject",
     group="commit",
+    hash="del expire expireat incrby incrbyfloat mset persist pexpire pexpireat set setnx",
+    list="""blpop bmove brpop insert linsert lpop lpush lpushx lrem lset ltrim move rem rpop rpoplpush rpush rpushx set
+        trim""",
+    set="add diffstore interstore move pop rem unionstore",
+    sortedset="""bzpopmax bzpopmin zadd zdiffstore zincrby zinterstore zpopmax zpopmin zrem zremrangebyrank
+        zremrangebyscore zunionstore""",
+    bitmap="bitfield bitop setbit",
+    geospatial="geoadd",
+    hyperloglog="pfadd pfmerge",
+    redis="call",
+    script="eval evalsha",
+    transaction="run",
 )
 """The commands that the server executes once for each number of a session."""
 
 READS = {"info"} | _names(
     apikey="list",
     auth="me",
+    bitmap="bitcount bitpos getbit stats",
     changes="read",
     client="list",
     cluster="groups status",
     command="list",
     config="show",
+    geospatial="geodist geohash geopos georadius georadiusbymember geosearch stats",
     group="assignment list offset offsets stats",
+    hash="exists get getall keys len mget pttl randfield scan stats ttl vals values",
+    hyperloglog="pfcount stats",
     key="exists randomkey type",
     kv="dbsize exists expiretime get getrange keys mget pexpiretime pttl scan stats strlen substr touch ttl",
+    list="index len lindex llen lpos lrange pos range stats",
     logs="""get_file get_pattern get_project get_source list_all_records list_files list_patterns list_projects
         list_records list_sources stats""",
     memory="usage",
     presence="list",
     pubsub="info stats topics",
     queue="dead deadget len list messages peek redrivestate stats",
+    redis="call_ro",
     replication="info",
     role="list",
+    script="eval_ro exists",
+    set="card diff inter ismember members mismember randmember scan size stats union",
     slowlog="list",
+    sortedset="""stats zcard zcount zmscore zrandmember zrange zrangebylex zrangebyscore zrank zrevrange
+        zrevrangebyscore zrevrank zscan zscore""",
     stream="""consume correlated dead deadget descendants get group groups info list pending read redrive_state
         rooms stats""",
     subscription="list",
