@@ -23,6 +23,7 @@ import io.synap.server.security.Permission;
 import io.synap.server.security.Rights;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -227,21 +228,23 @@ public final class RoomKeys {
      * @throws SynapException WRONG_TYPE, NO_PERMISSION; then none is removed
      */
     void makeWay(OperationBatch operations) {
-        List<Room> replaced = null;
+        Set<Room> replaced = null;
         for (int i = 0; i < operations.count(); i++) {
             long operation = operations.operation(i);
             Room room = OperationType.isOfKeys(EncodedOperation.type(operation))
                     ? inTheWay(node.shardOf(operation), operation)
                     : null;
-            if (room != null && EncodedOperation.type(operation) != OperationType.EXPIRE) {
+            // The further pieces of a large collection find the room replaced by the first.
+            boolean isGone = replaced != null && replaced.contains(room);
+            if (room != null && !isGone && EncodedOperation.type(operation) != OperationType.EXPIRE) {
                 ensureReplaces(operation);
                 require(Permission.CONFIGURE, room.database(), room.name());
-                replaced = replaced == null ? new ArrayList<>() : replaced;
+                replaced = replaced == null ? new LinkedHashSet<>() : replaced;
                 replaced.add(room);
             }
         }
         if (replaced != null) {
-            remove(replaced, OperationType.ROOM_DELETE, KeyEvent.NONE);
+            remove(List.copyOf(replaced), OperationType.ROOM_DELETE, KeyEvent.NONE);
         }
     }
 

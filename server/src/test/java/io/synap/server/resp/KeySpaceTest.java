@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -73,6 +74,45 @@ class KeySpaceTest {
                 peers.same(command.split(" "));
             }
             assertThat(blocked.ours().reply()).isEqualTo(blocked.theirs().reply());
+        }
+    }
+
+    /** The long items need several operations. */
+    @ParameterizedTest
+    @ValueSource(strings = {"RPUSH from @", "SADD from @", "HSET from @ v", "ZADD from 1 @", "XADD from * f @"})
+    void aLargeValueReplacesAKeyOfAnyType(String add) throws IOException {
+        try (Peers peers = Peers.redis(2)) {
+            for (int i = 1; i <= 4; i++) {
+                peers.same(add.replace("*", i + "-1")
+                        .replace("@", i + "x".repeat(40_000))
+                        .split(" "));
+            }
+            String payload =
+                    RedisData.strings(peers.theirs().call("DUMP", "from")).getFirst();
+            for (String present : List.of("XADD to 9-9 f v", "SET to v", "RPUSH to v")) {
+                for (String commands : List.of(
+                        "COPY from to REPLACE",
+                        "COPY from other; RENAME other to",
+                        "COPY from {to}near; RENAME {to}near to",
+                        "COPY from to DB 1; SELECT 1; MOVE to 0; COPY to to DB 0 REPLACE; DEL to; SELECT 0",
+                        "RESTORE to 0 @ REPLACE",
+                        "SUNIONSTORE to from",
+                        "ZUNIONSTORE to 1 from",
+                        "ZRANGESTORE to from 0 -1",
+                        "SORT from ALPHA STORE to")) {
+                    peers.same("DEL", "to");
+                    peers.same(present.split(" "));
+                    for (String command : commands.split("; ", -1)) {
+                        peers.same(Stream.of(command.split(" "))
+                                .map(word -> word.equals("@") ? payload : word)
+                                .toArray(String[]::new));
+                    }
+                    for (String read : List.of("TYPE", "LLEN", "SCARD", "HLEN", "ZCARD", "XLEN")) {
+                        peers.same(read, "to");
+                    }
+                    peers.same("DBSIZE");
+                }
+            }
         }
     }
 
