@@ -121,10 +121,13 @@ class HeldShardTest {
     @Test
     void namedCommandLeavesARoomAloneWhileAScriptSharesItsEventLoop() throws IOException {
         server.redis("XADD", "beside", "1-1", "data", "kept");
+        long keys = node.engine().keyCount();
         CompletableFuture<JsonNode> script = ask("""
-            POST /api/v1/command {"command":"script.eval","payload":{"script":"redis.call('publish', 'started', '') \
+            POST /api/v1/command {"command":"script.eval","payload":{"script":"redis.call('set', 'started', '') \
             while redis.call('pubsub', 'numsub', 'go')[2] == 0 do for i = 1, 1e4 do end end"}}\
             """);
+        // Before its write it could be killed.
+        Eventually.until(() -> node.engine().keyCount() > keys);
         Eventually.until(() -> String.valueOf(server.redis("SCRIPT", "KILL")).contains("UNKILLABLE"));
         for (int i = 0; i < 20; i++) {
             server.ask("POST /api/v1/command {\"command\":\"kv.del\",\"payload\":{\"key\":\"beside\"}}");

@@ -75,6 +75,8 @@ class TransactionCopiesTest {
                             + " end end redis.call('set', 'b', 1)",
                     "0");
             writer.flush();
+            // Before its write it could be killed.
+            Eventually.until(() -> TestServer.node(server.server()).engine().keyCount() == 1);
             Eventually.until(
                     () -> String.valueOf(server.redis("SCRIPT", "KILL")).contains("UNKILLABLE"));
             try (RespClient other = new RespClient(server.respPort())) {

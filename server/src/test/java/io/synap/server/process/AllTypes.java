@@ -32,7 +32,7 @@ final class AllTypes {
             case 0 -> commands.add(new String[] {"FUNCTION", "LOAD", "REPLACE", library(step)});
             case 1 -> commands.add(words("FCALL add 2 called calls"));
             case 2 -> commands.add(new String[] {"EVAL", SCRIPT, "2", "steps", "sums", "step" + step});
-            case 3 -> commands.add(words(random.nextInt(3) == 0 ? "SWAPDB 0 1" : "ZINCRBY zset-large 0.1 m1"));
+            case 3 -> commands.add(words(step / KINDS % 3 == 2 ? "SWAPDB 0 1" : "ZINCRBY zset-large 0.1 m1"));
             default -> {
                 commands.add(words("MULTI"));
                 for (String line : transaction(random, step)) {

@@ -120,6 +120,7 @@ class BlockedPopsTest {
         RawConnection first = blocked("BLPOP a 0");
         RawConnection second = blocked("BLPOP a 0");
         RawConnection both = blocked("BLPOP a b 0");
+        Eventually.until(() -> waiters() == 4);
 
         execute("MULTI;RPUSH b 3;RPUSH a 1 2;EXEC");
 

@@ -183,8 +183,11 @@ final class ImportTest {
     void whatCannotBeImportedIsReported() throws IOException {
         RedisData redis = startRedis("redis-server");
         redis.addLarge(LARGE_ITEMS);
-        redis.run("SET same 1", "SET other 1", "SETRANGE huge 300000 x", "XDEL long:stream 2-0", "SET gone 1 PX 200");
-        Path file = saved();
+        redis.run("SET same 1", "SET other 1", "SETRANGE huge 300000 x", "XDEL long:stream 2-0");
+        // Redis removes no expired key between two commands that it reads together.
+        theirs.send("SET gone 1 PX 1\r\nSAVE\r\n");
+        assertThat(theirs.reply() + theirs.reply()).isEqualTo("+OK\r\n+OK\r\n");
+        Path file = folder.resolve("dump.rdb");
         startSynap();
         new RedisData(ours).run("SET same 1", "SET other 2", "RPUSH long:list mine");
         Eventually.holds(() -> theirs.call("EXISTS", "gone").equals(":0\r\n"));

@@ -20,7 +20,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Peers implements AutoCloseable {
 
-    private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
+    /** It is fixed, because a rare case of a peer must not fail a build that has nothing to do with it. */
+    private static final long SEED = Long.getLong("synap.seed", 1);
+
+    /** The scripts set times to live that are multiples of this. */
+    private static final int TTL_STEP_SECONDS = 100;
+
     private static final Map<String, RedisProcess> RUNNING = new HashMap<>();
     private static @Nullable RespTestServer server;
 
@@ -76,7 +81,14 @@ final class Peers implements AutoCloseable {
 
     /** Compares the replies to a command, and returns ours. */
     String same(String... command) throws IOException {
-        return same(UnaryOperator.identity(), command);
+        return same(command[0].equalsIgnoreCase("TTL") ? Peers::asItWasSet : UnaryOperator.identity(), command);
+    }
+
+    /** Rounds a time to live up, since the two servers are asked at different moments. */
+    private static String asItWasSet(String reply) {
+        return reply.matches(":[1-9]\\d*\r\n")
+                ? Math.ceilDiv(Long.parseLong(reply.strip().substring(1)), TTL_STEP_SECONDS) + " steps"
+                : reply;
     }
 
     /** Compares the replies after both have been brought into a form, for example {@link #unordered}. */

@@ -159,6 +159,8 @@ class ScriptLimitsTest {
                         + " end end return redis.call('incr', KEYS[1])",
                 "1",
                 KEY);
+        // Before its write it could be killed.
+        Eventually.until(() -> SERVER.node().engine().keyCount() == 1);
         awaitReply("-UNKILLABLE", "SCRIPT", "KILL");
         assertThat(other.call("SET", OTHER_KEY, "1")).isEqualTo("+OK\r\n");
         try (RawConnection reader = new RawConnection(SERVER.port())) {
@@ -171,7 +173,9 @@ class ScriptLimitsTest {
 
     @Test
     void scriptInATransactionHasTheLimitOfTheLoop() throws IOException {
-        SERVER.server().change(new ScriptLimits(LONG_MILLIS, 200, BYTES));
+        // The first command of a script loads classes, which can take longer than the limit.
+        eval("return redis.call('incr', KEYS[1]) + redis.call('del', KEYS[1])");
+        SERVER.server().change(new ScriptLimits(LONG_MILLIS, 500, BYTES));
         client.call("MULTI");
         eval("redis.call('incr', KEYS[1]) while true do end");
         client.call("GET", KEY);

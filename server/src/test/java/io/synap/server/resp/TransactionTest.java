@@ -2,6 +2,7 @@ package io.synap.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.Eventually;
 import io.synap.server.node.Unit;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -104,14 +105,14 @@ class TransactionTest {
     @Test
     void expiryBreaksAWatchBeforeTheKeyIsRemoved() throws IOException {
         try (RawConnection client = connect()) {
-            assertThat(exec(client, "SET a 1 PX 200", "PING")).contains("OK");
-            client.send("WATCH a\r\nEXISTS a\r\n");
-            client.reply();
-            boolean existed = client.reply().equals(":1\r\n");
-            while (client.call("EXISTS", "a").equals(":1\r\n")) {
-                Thread.onSpinWait();
-            }
-            assertThat(exec(client, "PING")).isEqualTo(existed ? NOT_EXECUTED : "*1\r\n+PONG\r\n");
+            // On a slow machine the key can expire before it is watched.
+            do {
+                client.call("UNWATCH");
+                client.call("SET", "a", "1", "PX", "200");
+                client.call("WATCH", "a");
+            } while (client.call("EXISTS", "a").equals(":0\r\n"));
+            Eventually.holds(() -> client.call("EXISTS", "a").equals(":0\r\n"));
+            assertThat(exec(client, "PING")).isEqualTo(NOT_EXECUTED);
         }
     }
 
