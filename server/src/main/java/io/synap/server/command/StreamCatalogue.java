@@ -48,6 +48,7 @@ final class StreamCatalogue {
                 write("mpublish", "Appends several events to a room in one step.")
                         .takes("events:array")
                         .answers("room:string events:array")
+                        .flagged(DENYOOM)
                         .retried(Retry.IN_SESSION),
                 write("xdel", "Removes events.")
                         .takes("offset:integer")

@@ -2,9 +2,11 @@ package io.synap.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.operation.SessionId;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.Retry;
+import io.synap.server.node.MemoryBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +16,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Collections, scripts and transactions by name and by route. */
 class CollectionCallsTest {
@@ -201,6 +205,29 @@ class CollectionCallsTest {
         assertThat(ask("kv.set {'key':'k','value':'2','client_id':'c'}")).isEqualTo("INVALID_ARGUMENT");
         assertThat(ask("transaction.exec {'client_id':'c'}")).isEqualTo("INVALID_ARGUMENT");
         assertThat(ask("kv.get {'key':'k'}")).isEqualTo("null");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "'kv.set','payload':{'key':'result','value':@}",
+                "'redis.call','payload':{'args':['HSET','result','f',@]}",
+                "'stream.mpublish','payload':{'room':'results','events':[{'event':'e','data':@}]}"
+            })
+    void aTransactionThatDoesNotFitIntoMemoryChangesNothing(String store) throws IOException {
+        ask("list.rpush {'key':'jobs','values':['job']}");
+        String pop = "{'command':'list.lpop','payload':{'key':'jobs'}}";
+        MemoryBudget budget = server.node().budget();
+        long usual = budget.maxBytes();
+        budget.change(budget.usedBytes() + 10_000, EvictionPolicy.NOEVICTION);
+        try {
+            String large = store.replace("@", "'" + "x".repeat(50_000) + "'");
+            assertThat(ask("transaction.run {'commands':[{'command':" + large + "}," + pop + "]}"))
+                    .isEqualTo("OUT_OF_MEMORY");
+            assertThat(ask("transaction.run {'commands':[" + pop + "]}")).contains("['job']");
+        } finally {
+            budget.change(usual, EvictionPolicy.NOEVICTION);
+        }
     }
 
     @Test

@@ -102,6 +102,10 @@ class HeldShardTest {
         Hold hold = new Hold(50_000);
         CompletableFuture<JsonNode> value = ask("GET /api/v1/kv/" + HELD + "n");
         CompletableFuture<JsonNode> names = ask("POST /api/v1/command {\"command\":\"kv.keys\",\"payload\":{}}");
+        CompletableFuture<JsonNode> unnamed = ask("""
+            POST /api/v1/transactions {"commands":[{"command":"kv.set","payload":{"key":"before","value":"1"}},\
+            {"command":"script.eval","payload":{"script":"return redis.call('get', '{held}n')"}}]}\
+            """);
         try (RespClient get = sent("GET", "{held}n");
                 RespClient both = sent("MGET", "nothing", "{held}n");
                 RespClient keys = sent("KEYS", "*n");
@@ -114,6 +118,7 @@ class HeldShardTest {
             assertThat(keys.receive()).isEqualTo(List.of("{held}n"));
             assertThat(remove.receive()).isEqualTo(0L);
             assertThat(value.join().path("value").asText()).isEqualTo("2");
+            assertThat(unnamed.join().at("/results/1/result").asText()).isEqualTo("2");
             assertThat(names.join().toString()).containsOnlyOnce("{held}n");
         }
     }

@@ -61,6 +61,7 @@ public final class RowCalls {
             List<List<byte[]>> steps,
             int answering,
             long shards,
+            boolean expands,
             PendingReply client,
             @Nullable SessionRequest session) {}
 
@@ -100,7 +101,14 @@ public final class RowCalls {
         }
         boolean endsOptionally = row.steps().getLast().getFirst() instanceof CommandRow.Group;
         int answering = row.steps().size() - (endsOptionally ? 2 : 1);
-        Job job = new Job(spec, arguments.steps(), answering, shards(arguments.keys()), loop.current(), session(spec));
+        Job job = new Job(
+                spec,
+                arguments.steps(),
+                answering,
+                shards(arguments.keys()),
+                usesUnnamedKeys(spec),
+                loop.current(),
+                session(spec));
         BiConsumer<ValueOutput, RedisValue> writer = (out, value) -> {
             counts.count(row);
             if (value.isNull() && mustExist) {
@@ -139,6 +147,7 @@ public final class RowCalls {
                 List.of(arguments),
                 0,
                 shards(redis().keys(arguments)),
+                usesUnnamedKeys(spec),
                 loop.current(),
                 isApart(spec) ? null : session(outer));
         answer(job, call, (out, value) -> {
@@ -228,6 +237,15 @@ public final class RowCalls {
         return redis.redisName().equals("FUNCTION");
     }
 
+    /** Whether a command can need shards that its arguments do not tell: a script, SORT, or a command on all keys. */
+    static boolean usesUnnamedKeys(CommandSpec spec) {
+        return spec.family() == Family.SCRIPT
+                || spec.redisName().startsWith("SORT")
+                || (spec.domain() == Domain.KV
+                        && spec.names().isEmpty()
+                        && !spec.keys().any());
+    }
+
     /** Executes the steps as one unit, and within a session only once. */
     private byte[] atOnce(Job job) {
         long bytes = SessionReplies.LOG_BYTES;
@@ -239,7 +257,7 @@ public final class RowCalls {
         if (!access.hasLogSpace(bytes)) {
             throw new LogFull();
         }
-        return sessions.once(job.session(), job.spec().name(), job.shards(), false, () -> {
+        return sessions.once(job.session(), job.spec().name(), job.shards(), job.expands(), () -> {
             List<byte[]> replies = new ArrayList<>();
             for (List<byte[]> step : job.steps()) {
                 replies.add(redis().execute(step, job.client()).resultNow());

@@ -18,6 +18,7 @@ import io.synap.server.call.collection.OpenTransactions.Owner;
 import io.synap.server.call.collection.OpenTransactions.Step;
 import io.synap.server.call.collection.OpenTransactions.Watched;
 import io.synap.server.command.AllowedNames;
+import io.synap.server.command.CommandFlag;
 import io.synap.server.command.CommandSpec;
 import io.synap.server.command.Resource;
 import io.synap.server.command.Retry;
@@ -49,8 +50,14 @@ final class TransactionCalls {
     private final OpenTransactions open;
     private final NativeText scratch = new NativeText();
 
-    /** A command that was checked. */
-    private record Planned(CommandRegistry.Entry command, Fields payload, long shards) {}
+    /**
+     * A command that was checked.
+     *
+     * @param effective differs from that of the command if it carries one of the Redis protocol
+     * @param growth about the bytes that it stores
+     */
+    private record Planned(
+            CommandRegistry.Entry command, CommandSpec effective, Fields payload, long shards, long growth) {}
 
     TransactionCalls(CommandLoop loop, CallLimits limits, RowCalls rows, OpenTransactions open) {
         this.loop = loop;
@@ -204,11 +211,18 @@ final class TransactionCalls {
         for (Planned each : planned) {
             shards |= each.shards();
         }
-        call.out().verbatim(rows.sessions().once(loop.current().session(), "transaction", shards, false, () -> {
+        boolean usesAll = planned.stream().anyMatch(each -> RowCalls.usesUnnamedKeys(each.effective()));
+        call.out().verbatim(rows.sessions().once(loop.current().session(), "transaction", shards, usesAll, () -> {
+            if (usesAll) {
+                // The enclosing unit keeps them. So the request waits for a long script before it has written.
+                access.begin(access.groups().served());
+                access.commit();
+            }
             JsonOutput out = new JsonOutput(256);
             boolean unchanged = watched.stream().allMatch(each -> version(each.key()) == each.version());
             out.beginObject().name("success").flag(unchanged);
             if (unchanged) {
+                admit(planned);
                 out.name("results").beginArray();
                 planned.forEach(each -> execute(call, each, out));
                 out.endArray();
@@ -217,6 +231,23 @@ final class TransactionCalls {
             }
             return out.endObject().toArray();
         }));
+    }
+
+    /** Refuses the whole transaction if what it stores does not fit. Otherwise only its removals and acknowledgements would happen. */
+    private void admit(List<Planned> planned) {
+        long ofKeys = 0;
+        long ofMessages = 0;
+        for (Planned each : planned) {
+            boolean isOnKeys = each.effective().domain() == Domain.KV;
+            ofKeys += isOnKeys ? each.growth() : 0;
+            ofMessages += isOnKeys ? 0 : each.growth();
+        }
+        if (ofMessages > 0) {
+            access.admit(ofMessages);
+        }
+        if (ofKeys > 0) {
+            access.admitEntry(ofKeys + ofMessages, 0, 0);
+        }
     }
 
     /** As in Redis, a command that fails does not stop the others. */
@@ -279,7 +310,9 @@ final class TransactionCalls {
         }
         AllowedNames allowed = AllowedNames.of(spec, loop.current().identity().rights());
         names.forEach(name -> allowed.require(scratch.set(name)));
-        return new Planned(command, payload, rows.shards(names));
+        // The estimate counts two bytes for a character.
+        long growth = spec.has(CommandFlag.DENYOOM) ? OpenTransactions.bytesOf(step.payload()) / 2 : 0;
+        return new Planned(command, spec, payload, rows.shards(names), growth);
     }
 
     private static SynapException notInTransactions(String name) {
