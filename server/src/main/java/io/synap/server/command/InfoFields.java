@@ -5,11 +5,11 @@ import io.synap.server.security.Permission;
 import io.synap.server.security.Rights;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** The fields in the server's description that are about all keys or all channels. Stateless. */
 public final class InfoFields {
     private static final Map<String, Domain> DOMAINS = Map.ofEntries(
-            Map.entry("db0", Domain.KV),
             Map.entry("keys", Domain.KV),
             Map.entry("expires", Domain.KV),
             Map.entry("expired_keys", Domain.KV),
@@ -19,6 +19,8 @@ public final class InfoFields {
             Map.entry("pubsub_channels", Domain.PUBSUB),
             Map.entry("pubsub_patterns", Domain.PUBSUB),
             Map.entry("pubsubshard_channels", Domain.PUBSUB));
+
+    private static final Pattern DATABASE = Pattern.compile("db\\d+");
 
     private InfoFields() {}
 
@@ -32,7 +34,7 @@ public final class InfoFields {
         }
         Map<Object, Object> visible = new LinkedHashMap<>();
         fields.forEach((name, value) -> {
-            Domain domain = DOMAINS.get(name);
+            Domain domain = DATABASE.matcher(name.toString()).matches() ? Domain.KV : DOMAINS.get(name);
             if (domain == null || rights.allowAll(domain, Permission.READ)) {
                 visible.put(name, value instanceof Map<?, ?> section ? visible(section, rights) : value);
             }

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
@@ -131,12 +132,12 @@ final class Operations {
 
     /** The time of the last snapshot, in milliseconds since 1970; 0 if there is none. */
     long lastSnapshotMillis() {
-        Persistence persistence = storage.persistence();
-        if (persistence == null) {
-            return 0;
-        }
-        List<SnapshotInfo> snapshots = persistence.manifest().manifest().snapshots();
-        return snapshots.isEmpty() ? 0 : snapshots.getFirst().takenMillis();
+        return lastSnapshot().map(SnapshotInfo::takenMillis).orElse(0L);
+    }
+
+    private Optional<SnapshotInfo> lastSnapshot() {
+        return Optional.ofNullable(storage.persistence())
+                .flatMap(kept -> kept.manifest().manifest().snapshots().stream().findFirst());
     }
 
     /** The settings in force. */
@@ -216,6 +217,8 @@ final class Operations {
         Map<String, Object> facts = new LinkedHashMap<>();
         Persistence persistence = storage.persistence();
         facts.put("aof_enabled", persistence == null ? 0 : 1);
+        long saved = lastSnapshot().map(last -> last.sequences().total()).orElse(0L);
+        facts.put("rdb_changes_since_last_save", Math.max(0, storage.operations() - saved));
         if (persistence == null) {
             return facts;
         }

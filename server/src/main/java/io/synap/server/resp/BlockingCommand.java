@@ -3,6 +3,7 @@ package io.synap.server.resp;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.family.Family;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
 import io.synap.server.node.Access;
 import io.synap.server.node.ShardBusyException;
 import io.synap.server.node.Waiters;
@@ -33,6 +34,7 @@ final class BlockingCommand {
     private final EventExecutor eventLoop;
     private final Attempt attempt;
     private final Waiters.Waiter waiter;
+    private final List<Suspension.Awaited> awaited;
     private @Nullable Suspension suspension;
 
     private BlockingCommand(Call call, Family.Kind kind, boolean sorted, List<byte[]> names, Attempt attempt) {
@@ -40,7 +42,11 @@ final class BlockingCommand {
         this.access = call.access();
         this.eventLoop = call.loop().eventLoop();
         this.attempt = attempt;
+        int database = kind == Family.Kind.QUEUE ? -1 : access.database();
         this.waiter = access.waiters().add(kind, access.database(), sorted, names, eventLoop, this::wake);
+        this.awaited = names.stream()
+                .map(name -> new Suspension.Awaited(database, Bytes.of(name)))
+                .toList();
     }
 
     /**
@@ -81,6 +87,7 @@ final class BlockingCommand {
 
     private void suspend(long timeoutMillis) {
         Suspension waiting = connection.suspend();
+        waiting.awaited = awaited;
         waiting.whenOver(waiter::cancel);
         waiting.mayBeUnblocked(reply -> answerLast(attempt, reply));
         suspension = waiting;

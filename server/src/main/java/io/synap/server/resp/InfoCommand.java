@@ -11,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /** INFO in the format of Redis. Confined to one event loop. */
@@ -117,6 +118,7 @@ final class InfoCommand {
         lines.put("cluster_connections", 0);
         lines.put("maxclients", shared.tuning().connectionsMax());
         lines.put("blocked_clients", blocked());
+        lines.put("total_blocking_keys", blockingKeys());
         lines.put(
                 "tracking_clients",
                 shared.clients().all().stream()
@@ -126,6 +128,15 @@ final class InfoCommand {
 
     private long blocked() {
         return shared.clients().all().stream().filter(ClientCommands::isWaiting).count();
+    }
+
+    private long blockingKeys() {
+        return shared.clients().all().stream()
+                .map(each -> each.stops().suspension())
+                .filter(Objects::nonNull)
+                .flatMap(each -> each.awaited.stream())
+                .distinct()
+                .count();
     }
 
     private void memory(Map<String, Object> lines) {

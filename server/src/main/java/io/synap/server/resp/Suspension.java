@@ -1,6 +1,8 @@
 package io.synap.server.resp;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.operation.Bytes;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +22,12 @@ final class Suspension {
     private volatile @Nullable Consumer<Reply> nothing;
 
     private boolean answersItself;
+
+    /** What the command waits for; any thread can read it. */
+    volatile List<Awaited> awaited = List.of();
+
+    /** A key or room of a database, or a queue. */
+    record Awaited(int database, Bytes name) {}
 
     Suspension(Caller connection, EventExecutor eventLoop) {
         this.connection = connection;

@@ -95,6 +95,18 @@ class OneKeySpaceTest {
     }
 
     @Test
+    void changesAreCountedFromTheLastSnapshot(@TempDir Path own) throws IOException {
+        try (ProgramServer first = new ProgramServer(own, "persistence.segment_bytes=4mb")) {
+            first.redis("SET", "saved", "1");
+            first.redis("SAVE");
+            assertThat(first.redis("INFO")).asString().contains("rdb_changes_since_last_save:0\r");
+            first.redis("MSET", "a", "1", "b", "2");
+            first.redis("DEL", "absent");
+            assertThat(first.redis("INFO")).asString().contains("rdb_changes_since_last_save:2\r");
+        }
+    }
+
+    @Test
     void aKeyAndARoomWithOneNameAreBothReachable() throws Exception {
         call("XADD both 1-1 f v");
         http("PUT /kv/both text");

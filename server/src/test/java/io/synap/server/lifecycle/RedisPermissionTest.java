@@ -328,6 +328,7 @@ class RedisPermissionTest {
         try (RespClient other = client("other");
                 RespClient keys = client("keys")) {
             assertThat(keys.call("SET", "counted", "v")).isEqualTo("OK");
+            assertThat(keys.call("COPY", "counted", "counted", "DB", "11")).isEqualTo(1L);
             assertThat(keys.call("DBSIZE")).isInstanceOf(Long.class);
             assertThat(keys.call("MEMORY", "STATS")).asString().contains("keys.count");
             assertThat(keys.call("INFO"))
@@ -339,7 +340,7 @@ class RedisPermissionTest {
             assertThat(other.call("INFO"))
                     .asString()
                     .contains("# Keyspace", "used_memory:")
-                    .doesNotContain("db0", "evicted_keys", "keyspace_hits", "pubsub_channels");
+                    .doesNotContain("db0", "db11", "evicted_keys", "keyspace_hits", "pubsub_channels");
         }
     }
 

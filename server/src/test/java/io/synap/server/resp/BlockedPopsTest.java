@@ -120,13 +120,14 @@ class BlockedPopsTest {
         RawConnection first = blocked("BLPOP a 0");
         RawConnection second = blocked("BLPOP a 0");
         RawConnection both = blocked("BLPOP a b 0");
-        Eventually.until(() -> waiters() == 4);
+        Eventually.holds(() -> other.call("INFO", "clients").contains("blocked_clients:3\r\ntotal_blocking_keys:2\r"));
 
         execute("MULTI;RPUSH b 3;RPUSH a 1 2;EXEC");
 
         assertThat(replies(both, 1)).isEqualTo("b 3");
         assertThat(replies(first, 1)).isEqualTo("a 1");
         assertThat(replies(second, 1)).isEqualTo("a 2");
+        Eventually.holds(() -> other.call("INFO", "clients").contains("total_blocking_keys:0"));
     }
 
     @ParameterizedTest
