@@ -52,6 +52,10 @@ public final class EncodedOperation {
         return Memory.getUnsignedByte(operation + 1);
     }
 
+    public static void setValueLength(long operation, int length) {
+        Memory.putInt(operation + 8, length);
+    }
+
     public static void setDatabase(long operation, int database) {
         Memory.putByte(operation + 1, (byte) database);
     }

@@ -134,7 +134,7 @@ public final class OperationWriter {
 
     /** Ends the operation and returns its address. */
     public long end() {
-        Memory.putInt(base + 8, (int) (used - body));
+        EncodedOperation.setValueLength(base, (int) (used - body));
         return base;
     }
 

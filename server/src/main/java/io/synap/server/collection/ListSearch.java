@@ -4,7 +4,6 @@ import static io.synap.server.collection.CollectionKeys.write;
 
 import io.synap.engine.kv.Items;
 import io.synap.protocol.memory.Memory;
-import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.notify.KeyEvent;
 import java.util.List;
@@ -130,20 +129,22 @@ abstract class ListSearch extends Calculation {
         /** Neighbours are removed as one range. */
         @Override
         protected void finish(Request request) {
-            CollectionWriter writer = keys.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1));
-            long match = ranks.first();
-            for (int done = 0; done < ranks.size(); ) {
-                long first = Memory.getLong(match);
-                int run = 0;
-                do {
-                    match = Members.next(match);
-                    run++;
-                } while (done + run < ranks.size() && Math.abs(Memory.getLong(match) - first) == run);
-                writer.range(backwards ? first - run + 1 : first - done, run);
-                done += run;
-            }
-            if (ranks.size() > 0) {
-                write(request, KeyEvent.LREM, writer.end());
+            try (var out =
+                    new LongOperation(keys.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1)))) {
+                long match = ranks.first();
+                for (int done = 0; done < ranks.size(); ) {
+                    long first = Memory.getLong(match);
+                    int run = 0;
+                    do {
+                        match = Members.next(match);
+                        run++;
+                    } while (done + run < ranks.size() && Math.abs(Memory.getLong(match) - first) == run);
+                    out.next().range(backwards ? first - run + 1 : first - done, run);
+                    done += run;
+                }
+                if (ranks.size() > 0) {
+                    write(request, KeyEvent.LREM, out.end());
+                }
             }
             request.reply().integer(ranks.size());
         }

@@ -43,8 +43,7 @@ public final class Members implements AutoCloseable {
         long needed = end + Integer.BYTES + length;
         if (needed > capacity) {
             long grown = Math.max(needed, capacity + capacity / 2 + BYTES_MIN);
-            reserve(grown - capacity);
-            data = NativeHeap.resize(capacity == 0 ? 0 : data, grown);
+            data = resize(data, capacity, grown);
             capacity = grown;
         }
         Memory.putInt(data + end, length);
@@ -127,6 +126,12 @@ public final class Members implements AutoCloseable {
     public static long allocate(long bytes) {
         reserve(bytes);
         return NativeHeap.allocate(bytes);
+    }
+
+    /** Enlarges memory of {@link #allocate}, or none; returns its address. */
+    static long resize(long address, long bytes, long grown) {
+        reserve(grown - bytes);
+        return NativeHeap.resize(bytes == 0 ? 0 : address, grown);
     }
 
     private static void reserve(long bytes) {

@@ -3,7 +3,6 @@ package io.synap.server.collection;
 import static io.synap.server.collection.CollectionKeys.write;
 
 import io.synap.engine.kv.Items;
-import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.notify.KeyEvent;
 import java.util.Comparator;
@@ -107,12 +106,14 @@ final class SetCombination extends Calculation {
         if (countMax > 0) {
             request.reply().integer(counted);
         } else if (stores) {
-            CollectionWriter writer = keys.writer().replace(ValueType.SET, request.key(1), request.length(1), 0, 0);
-            long member = result.first();
-            for (int i = 0; i < result.size(); i++, member = Members.next(member)) {
-                writer.member(member, Members.length(member));
+            try (var out =
+                    new LongOperation(keys.writer().replace(ValueType.SET, request.key(1), request.length(1), 0, 0))) {
+                long member = result.first();
+                for (int i = 0; i < result.size(); i++, member = Members.next(member)) {
+                    out.next().member(member, Members.length(member));
+                }
+                write(request, result.size() == 0 ? KeyEvent.DEL : kind.stored, out.end());
             }
-            write(request, result.size() == 0 ? KeyEvent.DEL : kind.stored, writer.end());
             request.reply().integer(result.size());
         } else {
             request.reply().set(result.size());

@@ -5,7 +5,6 @@ import static io.synap.server.collection.CollectionKeys.locked;
 import static io.synap.server.collection.CollectionKeys.write;
 
 import io.synap.engine.kv.Items;
-import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.notify.KeyEvent;
 
@@ -90,25 +89,29 @@ final class SetCommands {
         boolean several = request.count() == 3;
         long count = several ? Arguments.count(request, 2) : 1;
         Items set = keys.open(request, 1, SET);
-        CollectionWriter writer = keys.writer();
         if (several && count >= set.size()) {
             all(request, set);
-            writer.replace(SET, request.key(1), request.length(1), 0, 0);
+            write(
+                    request,
+                    KeyEvent.SPOP,
+                    keys.writer()
+                            .replace(SET, request.key(1), request.length(1), 0, 0)
+                            .end());
         } else if (set.size() == 0) {
             request.reply().nullBulk();
-            return;
         } else {
             if (several) {
                 request.reply().set((int) count);
             }
-            writer.remove(SET, request.key(1), request.length(1));
-            Shuffle ranks = new Shuffle(set.size(), keys.random());
-            for (long i = 0; i < count && set.seek(ranks.next()); i++) {
-                ItemFormat.MEMBER.write(set, request.reply());
-                writer.member(set.member(), set.memberLength());
+            try (var out = new LongOperation(keys.writer().remove(SET, request.key(1), request.length(1)))) {
+                Shuffle ranks = new Shuffle(set.size(), keys.random());
+                for (long i = 0; i < count && set.seek(ranks.next()); i++) {
+                    ItemFormat.MEMBER.write(set, request.reply());
+                    out.next().member(set.member(), set.memberLength());
+                }
+                write(request, KeyEvent.SPOP, out.end());
             }
         }
-        write(request, KeyEvent.SPOP, writer.end());
     }
 
     private void countCommon(Request request) {

@@ -1,5 +1,7 @@
 package io.synap.server.node;
 
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.EncodedOperation;
@@ -42,9 +44,20 @@ public final class OperationBatch {
         var _ = OperationCodec.encode(operation, reserve(OperationCodec.encodedLengthMax(operation)));
     }
 
-    /** Adds an operation of this length, which the caller must write at once. Earlier addresses become invalid. */
+    /**
+     * Adds an operation of this length, which the caller must write at once. Earlier addresses become invalid.
+     *
+     * @throws SynapException LIMIT_REACHED if the memory of sockets has no space for the batch
+     */
     public long reserve(long length) {
-        long base = buffer.ensure(used + length, used);
+        long base;
+        try {
+            base = buffer.ensure(used + length, used);
+        } catch (OutOfMemoryError full) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "the change does not fit into the free socket buffers: " + full.getMessage());
+        }
         if (count == offsets.length) {
             offsets = Arrays.copyOf(offsets, count * 2);
         }

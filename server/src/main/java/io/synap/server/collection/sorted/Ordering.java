@@ -6,11 +6,11 @@ import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.Items;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.collection.Calculation;
 import io.synap.server.collection.CollectionKeys;
 import io.synap.server.collection.Elements;
+import io.synap.server.collection.LongOperation;
 import io.synap.server.collection.Members;
 import io.synap.server.collection.Replies;
 import io.synap.server.collection.Request;
@@ -23,8 +23,6 @@ import java.util.function.ObjLongConsumer;
 abstract class Ordering extends Calculation {
     /** A result is stored in one step, under the lock of its shard. */
     private static final int STORED_MEMBERS_MAX = 1_000_000;
-
-    private static final int STORED_BYTES_MAX = 128 << 20;
 
     /** About a million members. */
     private static final int REPEATED_STEPS_MAX = 4096;
@@ -113,28 +111,22 @@ abstract class Ordering extends Calculation {
 
     /** Replaces a key with the first rows, and replies with their number. */
     void store(Request request, int key, KeyEvent event, int count, LongToDoubleFunction score) {
-        CollectionWriter out = replace(keys, request, key, SORTED_SET, count);
-        for (int place = 0; place < count; place++) {
-            long row = rows.row(place);
-            add(out, row, Members.length(row)).score(SortedSetCommands.stored(score.applyAsDouble(row)));
+        try (LongOperation out = replace(keys, request, key, SORTED_SET, count)) {
+            for (int place = 0; place < count; place++) {
+                long row = rows.row(place);
+                out.next().member(row, Members.length(row)).score(SortedSetCommands.stored(score.applyAsDouble(row)));
+            }
+            write(request, out, event, count);
         }
-        write(request, out, event, count);
     }
 
-    /** Starts the operation that stores a result; {@link #add} and {@link #write} follow. */
-    static CollectionWriter replace(CollectionKeys keys, Request request, int key, ValueType type, long count) {
+    /** Starts the operation that stores a result; its members and {@link #write} follow. */
+    static LongOperation replace(CollectionKeys keys, Request request, int key, ValueType type, long count) {
         checkStored(count);
-        return keys.writer().replace(type, request.key(key), request.length(key), 0, 0);
+        return new LongOperation(keys.writer().replace(type, request.key(key), request.length(key), 0, 0));
     }
 
-    static CollectionWriter add(CollectionWriter out, long member, int length) {
-        if (out.itemBytes() + length > STORED_BYTES_MAX) {
-            throw tooLarge();
-        }
-        return out.member(member, length);
-    }
-
-    static void write(Request request, CollectionWriter out, KeyEvent event, long count) {
+    static void write(Request request, LongOperation out, KeyEvent event, long count) {
         var _ = CollectionKeys.write(request, count == 0 ? KeyEvent.DEL : event, out.end());
         request.reply().integer(count);
     }
@@ -142,15 +134,9 @@ abstract class Ordering extends Calculation {
     /** @throws SynapException LIMIT_REACHED if a result with so many members cannot be stored */
     static void checkStored(long count) {
         if (count > STORED_MEMBERS_MAX) {
-            throw tooLarge();
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED, "a command can store at most " + STORED_MEMBERS_MAX + " members");
         }
-    }
-
-    private static SynapException tooLarge() {
-        return new SynapException(
-                ErrorCode.LIMIT_REACHED,
-                "a command can store at most " + STORED_MEMBERS_MAX + " members with " + (STORED_BYTES_MAX >> 20)
-                        + " MiB");
     }
 
     @Override

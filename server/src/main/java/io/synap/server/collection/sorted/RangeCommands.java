@@ -7,6 +7,7 @@ import io.synap.engine.kv.Items;
 import io.synap.protocol.operation.CollectionWriter;
 import io.synap.server.collection.CollectionCommands;
 import io.synap.server.collection.CollectionKeys;
+import io.synap.server.collection.LongOperation;
 import io.synap.server.collection.Request;
 import io.synap.server.collection.sorted.RangeQuery.Unit;
 import io.synap.server.notify.KeyEvent;
@@ -52,11 +53,12 @@ final class RangeCommands {
         query.parse(request, 3, null, false, true);
         Items items = keys.read(request, 2, SORTED_SET);
         query.select(request, items);
-        CollectionWriter out = Ordering.replace(keys, request, 1, SORTED_SET, query.count());
-        for (long i = 0; i < query.count() && (i == 0 ? items.seek(query.first()) : items.next()); i++) {
-            Ordering.add(out, items.member(), items.memberLength()).score(items.score());
+        try (LongOperation out = Ordering.replace(keys, request, 1, SORTED_SET, query.count())) {
+            for (long i = 0; i < query.count() && (i == 0 ? items.seek(query.first()) : items.next()); i++) {
+                out.next().member(items.member(), items.memberLength()).score(items.score());
+            }
+            Ordering.write(request, out, KeyEvent.ZRANGESTORE, query.count());
         }
-        Ordering.write(request, out, KeyEvent.ZRANGESTORE, query.count());
     }
 
     private void count(Request request, Unit unit) {

@@ -6,12 +6,12 @@ import io.synap.engine.kv.Items;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
-import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.resp.DoubleText;
 import io.synap.server.collection.Arguments;
 import io.synap.server.collection.CollectionCommands;
 import io.synap.server.collection.CollectionKeys;
+import io.synap.server.collection.LongOperation;
 import io.synap.server.collection.Members;
 import io.synap.server.collection.Request;
 import io.synap.server.notify.KeyEvent;
@@ -216,12 +216,13 @@ final class Sorting extends Ordering {
     @Override
     protected void finish(Request request) {
         if (options.destination > 0) {
-            CollectionWriter out = replace(keys, request, options.destination, ValueType.LIST, values.size());
-            long value = values.first();
-            for (int i = 0; i < values.size(); i++, value = Members.next(value)) {
-                add(out, value + 1, Math.max(0, Members.length(value) - 1));
+            try (LongOperation out = replace(keys, request, options.destination, ValueType.LIST, values.size())) {
+                long value = values.first();
+                for (int i = 0; i < values.size(); i++, value = Members.next(value)) {
+                    out.next().member(value + 1, Math.max(0, Members.length(value) - 1));
+                }
+                write(request, out, KeyEvent.SORTSTORE, values.size());
             }
-            write(request, out, KeyEvent.SORTSTORE, values.size());
             return;
         }
         request.reply().array(values.size());
