@@ -73,6 +73,9 @@ public interface Request {
     /** Whether the command is a part of a transaction or script. Then it must not wait or continue later. */
     boolean isAtomic();
 
+    /** Whether keys that the arguments do not name must have the slot of those that they name. */
+    boolean needsOneSlot();
+
     /** The error for a deadline that is out of range. */
     SynapException invalidExpire();
 

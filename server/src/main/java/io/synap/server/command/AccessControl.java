@@ -42,6 +42,11 @@ public final class AccessControl {
         default boolean acceptsOlderData() {
             return false;
         }
+
+        /** Whether it is a cluster client of Redis, which chooses the member for each command itself. */
+        default boolean knowsSlots() {
+            return false;
+        }
     }
 
     /** Has no rules and lets every client do everything. */

@@ -39,6 +39,11 @@ public record KeySpec(int first, int last, int step, String keyword, int countAt
         return first > 0 || isMovable();
     }
 
+    /** Whether there is at most one key, whatever the arguments are. */
+    public boolean isAtMostOne() {
+        return first == last && !isMovable();
+    }
+
     /** Whether a word says where the keys are. */
     public boolean isByKeyword() {
         return !keyword.isEmpty();

@@ -33,9 +33,14 @@ public final class LeaderCommands {
         if (isSignIn(command)) {
             return leadership.isHeard() || !client.acceptsOlderData();
         }
+        if (client.knowsSlots() && command.redisName().equals("SCRIPT")) {
+            // Cluster clients send it to each member, because each has its own cache.
+            return false;
+        }
         boolean mayBeOlder = client.acceptsOlderData()
                 && command.needsData()
                 && !command.writes()
+                && !(command.keys().any() && RowCatalogue.mayWrite(command))
                 && node.role() == Role.REPLICA
                 && leadership.isHeard();
         return !mayBeOlder;

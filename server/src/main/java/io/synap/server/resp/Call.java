@@ -145,6 +145,11 @@ final class Call implements Request {
         return atomic;
     }
 
+    @Override
+    public boolean needsOneSlot() {
+        return caller().client().knowsSlots() || !access().groups().servesAll();
+    }
+
     boolean hasConnection() {
         return caller instanceof RespConnection;
     }

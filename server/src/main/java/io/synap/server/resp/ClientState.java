@@ -247,8 +247,8 @@ final class ClientState implements AccessControl.Client {
         who.host(host(ofClient));
     }
 
-    /** Whether the client knows which server has which slots, and wants to be told when it is wrong. */
-    boolean knowsSlots() {
+    @Override
+    public boolean knowsSlots() {
         return knowsSlots;
     }
 

@@ -85,10 +85,7 @@ final class ClusterCommands {
         if (leader == null) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
-        int slot = CommandCommands.keys(keys, arguments, 0).stream()
-                .findFirst()
-                .map(first -> Slots.slotOf(arguments.address(first), arguments.length(first)))
-                .orElse(0);
+        int slot = Math.max(0, ShardRedirects.firstSlot(keys, arguments));
         throw new SynapException(ErrorCode.MOVED, slot + " " + RedisAddress.of(leader));
     }
 
@@ -184,8 +181,9 @@ final class ClusterCommands {
 
     /** The groups that have a leader. */
     private List<Part> led(Call call) {
+        Leadership leadership = leadership();
         call.connection().client().learnsSlots();
-        if (leadership().leader() == null) {
+        if (leadership.leader() == null) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
         return parts().stream().filter(each -> !each.members.isEmpty()).toList();

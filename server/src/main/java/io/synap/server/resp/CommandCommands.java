@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** COMMAND: describes all commands. Confined to one event loop. */
@@ -273,6 +272,21 @@ final class CommandCommands {
      * @param name the argument that is the name of the command
      */
     static List<Integer> keys(KeySpec keys, RespArguments arguments, int name) {
+        List<Integer> found = new ArrayList<>();
+        var _ = foldKeys(keys, arguments, name, 0, (result, _, key) -> {
+            found.add(key);
+            return result;
+        });
+        return found;
+    }
+
+    /** Combines the result for the keys before with one more key. */
+    interface KeyFolder {
+        long add(long result, RespArguments arguments, int key);
+    }
+
+    /** Goes through the same arguments as {@link #keys}, and allocates nothing. */
+    static long foldKeys(KeySpec keys, RespArguments arguments, int name, long initial, KeyFolder folder) {
         int count = arguments.count();
         int first = name + keys.first();
         int last = Math.min(count - 1, keys.last() < 0 ? count + keys.last() : name + keys.last());
@@ -285,28 +299,29 @@ final class CommandCommands {
             first = keyword + 1;
             last = keyword + (count - first) / 2;
         }
-        List<Integer> found = new ArrayList<>();
-        for (int i = first; first > name && i <= last; i += Math.max(1, keys.step())) {
-            found.add(i);
-        }
         int counter = name + keys.countAt();
+        long counted = 0;
         if (counter > name && counter < count) {
             long address = arguments.address(counter);
             int length = arguments.length(counter);
-            long counted = RespText.isLong(address, length) ? RespText.toLong(address, length) : 0;
+            counted = RespText.isLong(address, length) ? RespText.toLong(address, length) : 0;
             if (counted < 1 || counted >= count - counter) {
-                return List.of();
+                return initial;
             }
-            IntStream.rangeClosed(counter + 1, counter + (int) counted).forEach(found::add);
         }
-        if (keys.optionsAt() > 0) {
-            addDestination(found, arguments, name + keys.optionsAt());
+        long result = initial;
+        for (int i = first; first > name && i <= last; i += Math.max(1, keys.step())) {
+            result = folder.add(result, arguments, i);
         }
-        return found;
+        for (int i = 1; i <= counted; i++) {
+            result = folder.add(result, arguments, counter + i);
+        }
+        int destination = keys.optionsAt() > 0 ? destination(arguments, name + keys.optionsAt()) : 0;
+        return destination > 0 ? folder.add(result, arguments, destination) : result;
     }
 
-    /** The last destination counts. */
-    private static void addDestination(List<Integer> found, RespArguments arguments, int from) {
+    /** The last destination counts; 0 for none. */
+    private static int destination(RespArguments arguments, int from) {
         int destination = 0;
         for (int i = from; i + 1 < arguments.count(); i++) {
             if (arguments.is(i, "STORE") || arguments.is(i, "STOREDIST")) {
@@ -316,8 +331,6 @@ final class CommandCommands {
                 i++;
             }
         }
-        if (destination > 0) {
-            found.add(destination);
-        }
+        return destination;
     }
 }

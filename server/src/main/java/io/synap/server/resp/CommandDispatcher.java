@@ -63,6 +63,9 @@ final class CommandDispatcher {
                 throw CommandTable.unknown(arguments);
             }
             call.begin(connection, arguments, command);
+            if (connection.client().knowsSlots() && !call.hasProgress()) {
+                SameSlot.check(connection.client(), command, arguments);
+            }
             if (isForLeader(connection, command, arguments)) {
                 passOn(connection, command);
                 return false;
@@ -119,7 +122,8 @@ final class CommandDispatcher {
     }
 
     /** Replies with an error. A transaction fails if one of its commands is refused. */
-    private void refuse(ClientState client, @Nullable Command command, SynapException error) {
+    private void refuse(ClientState client, @Nullable Command command, SynapException reason) {
+        SynapException error = reason.code() == ErrorCode.CROSS_SLOT ? SameSlot.refusal() : reason;
         Transaction transaction = client.transaction();
         if (command != null && TransactionCommands.isExec(command)) {
             TransactionCommands.abort(client, reply, error);

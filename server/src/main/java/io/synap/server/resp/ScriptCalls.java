@@ -30,6 +30,8 @@ final class ScriptCalls implements Host {
 
     private static final int RECORDED_BYTES_MAX = 16 << 20;
 
+    private static final String NOT_LOCAL = "ERR Script attempted to access a non local key in a cluster node";
+
     /** Redis refuses them in scripts. The catalogue has no flags for commands with subcommands. */
     private static final Set<String> REFUSED =
             Set.of("client", "config", "script", "function", "monitor", "wait", "waitaof");
@@ -49,6 +51,9 @@ final class ScriptCalls implements Host {
     private boolean readsOnly;
     private boolean hasWritten;
     private boolean waitsForShards;
+    private boolean hasOneSlot;
+    private int declaredSlot;
+    private int slot;
     private int database;
     private int replayed;
     private int replyLength;
@@ -58,8 +63,14 @@ final class ScriptCalls implements Host {
         this.access = loop.access();
     }
 
-    /** @param control null if the script cannot leave its event loop */
-    void begin(Caller from, boolean mayOnlyRead, @Nullable Control control) {
+    /**
+     * @param control null if the script cannot leave its event loop
+     * @param slotOfKeys that of the declared keys
+     * @param oneSlot see {@link SameSlot#binds}
+     */
+    void begin(Caller from, boolean mayOnlyRead, @Nullable Control control, int slotOfKeys, boolean oneSlot) {
+        declaredSlot = slotOfKeys;
+        hasOneSlot = oneSlot;
         caller = from;
         readsOnly = mayOnlyRead;
         leaving = control;
@@ -83,6 +94,7 @@ final class ScriptCalls implements Host {
         replayed = 0;
         if (!replays) {
             recorded.clear();
+            slot = declaredSlot;
             database = caller().client().database();
         }
     }
@@ -171,6 +183,16 @@ final class ScriptCalls implements Host {
         if (writes && readsOnly) {
             return error("ERR Write commands are not allowed from read-only scripts.");
         }
+        if (caller().client().knowsSlots()) {
+            int used = SameSlot.of(command, arguments);
+            if (used == SameSlot.SEVERAL) {
+                return error(NOT_LOCAL);
+            }
+            if (hasOneSlot && SameSlot.both(slot, used) == SameSlot.SEVERAL) {
+                return error("ERR Script attempted to access keys that do not hash to the same slot");
+            }
+            slot = SameSlot.both(slot, used);
+        }
         Control control = leaving;
         if (writes && !hasWritten && control != null && !control.leaveAfter(LEAVE_AFTER_WRITE_MILLIS)) {
             return 0;
@@ -214,7 +236,7 @@ final class ScriptCalls implements Host {
     private long reworded(long reply) {
         String line = new String(Memory.toArray(reply + 1, replyLength - 3), StandardCharsets.ISO_8859_1);
         if (line.startsWith("MOVED ") || line.startsWith("CROSSSLOT ") || line.startsWith("TRYAGAIN ")) {
-            return error("ERR Script attempted to access a non local key in a cluster node");
+            return error(NOT_LOCAL);
         }
         return line.startsWith("NOPERM ")
                 ? error("ERR ACL failure in script: " + line.substring("NOPERM ".length()))

@@ -82,8 +82,10 @@ final class ScriptRunner {
             int keys,
             boolean isReadCommand) {
         long shards = 0;
+        int slot = SameSlot.NONE;
         for (int i = Invocation.FIRST_KEY; i < Invocation.FIRST_KEY + keys; i++) {
-            shards |= 1L << Slots.shardOfSlot(Slots.slotOf(call.key(i), call.length(i)));
+            slot = Slots.slotOf(call.key(i), call.length(i));
+            shards |= 1L << Slots.shardOfSlot(slot);
         }
         boolean readsOnly = isReadCommand || (flags != null && flags.contains(ScriptFlag.NO_WRITES));
         if (flags != null) {
@@ -98,7 +100,7 @@ final class ScriptRunner {
         boolean mayLeave = !access.isInUnit();
         ScriptCalls calls = spare == null ? new ScriptCalls(call.loop()) : spare;
         spare = calls;
-        calls.begin(call.caller(), readsOnly, mayLeave ? interpreter().control() : null);
+        calls.begin(call.caller(), readsOnly, mayLeave ? interpreter().control() : null, slot, SameSlot.binds(flags));
         access.begin(shards, true);
         try {
             if (!runHere(invocation, calls, mayLeave ? LEAVE_MILLIS : Control.NEVER)

@@ -9,7 +9,6 @@ import io.synap.server.node.Access;
 import io.synap.server.node.Groups;
 import io.synap.server.node.Node;
 import io.synap.server.node.ShardAwayException;
-import java.util.List;
 
 /** Checks that this group of the cluster serves the keys of a command, before any of them is used. Confined to one event loop. */
 final class ShardRedirects {
@@ -65,22 +64,27 @@ final class ShardRedirects {
 
     /** The shards of the keys of a command; bit i is shard i. */
     static long shardsOf(KeySpec keys, RespArguments arguments) {
-        if (keys.first() == keys.last() && !keys.isMovable()) {
+        if (keys.isAtMostOne()) {
             int only = keys.first();
             return only == 0 || only >= arguments.count()
                     ? 0
                     : 1L << Slots.shardOf(arguments.address(only), arguments.length(only));
         }
-        long all = 0;
-        for (int each : CommandCommands.keys(keys, arguments, 0)) {
-            all |= 1L << Slots.shardOf(arguments.address(each), arguments.length(each));
-        }
-        return all;
+        return CommandCommands.foldKeys(
+                keys,
+                arguments,
+                0,
+                0,
+                (all, words, key) -> all | 1L << Slots.shardOf(words.address(key), words.length(key)));
     }
 
     /** The slot of the first key of a command; -1 if it has none. */
     static int firstSlot(KeySpec keys, RespArguments arguments) {
-        List<Integer> all = CommandCommands.keys(keys, arguments, 0);
-        return all.isEmpty() ? -1 : Slots.slotOf(arguments.address(all.getFirst()), arguments.length(all.getFirst()));
+        return (int) CommandCommands.foldKeys(
+                keys,
+                arguments,
+                0,
+                -1,
+                (first, words, key) -> first >= 0 ? first : Slots.slotOf(words.address(key), words.length(key)));
     }
 }

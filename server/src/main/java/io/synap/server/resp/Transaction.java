@@ -38,6 +38,7 @@ final class Transaction {
     private long growth;
     private long shards;
     private int firstSlot = -1;
+    private int slot = SameSlot.NONE;
     private boolean usesAll;
     private boolean writes;
     private boolean publishes;
@@ -55,6 +56,15 @@ final class Transaction {
     /** Whether CLIENT PAUSE WRITE holds it. */
     boolean changes() {
         return logBytes > 0 || publishes;
+    }
+
+    /** The slot of all its keys, as {@link SameSlot} has noted it. */
+    int slot() {
+        return slot;
+    }
+
+    void slot(int ofAllKeys) {
+        slot = ofAllKeys;
     }
 
     /** A command was refused, so that none is executed. */

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -65,6 +66,14 @@ class ClusterTest {
     @Test
     void whatWasConfirmedSurvivesTheLeader() throws Exception {
         int leader = members.write("a", "1");
+        Map<String, String> allTypes;
+        try (RespClient client = members.connect((leader + 1) % ClusterProcesses.COUNT, 0)) {
+            client.call("FLUSHALL");
+            for (int step = 0; step < 12; step++) {
+                AllTypes.execute(client, 1, step);
+            }
+            allTypes = AllTypes.read(client);
+        }
         List<Writer> writers = new ArrayList<>();
         for (int i = 0; i < WRITERS; i++) {
             writers.add(new Writer("writer" + i, members.get(leader).respPort(), 0));
@@ -81,6 +90,10 @@ class ClusterTest {
         }
         members.start(leader);
         members.awaitOnAll("b", "2");
+        try (RespClient client = members.connect(next, 0)) {
+            assertThat(AllTypes.read(client)).containsKey("1 zset-large").containsAllEntriesOf(allTypes);
+            client.call("FLUSHALL");
+        }
     }
 
     @Test
@@ -306,7 +319,18 @@ class ClusterTest {
                 String.valueOf(members.call(leader, "CLUSTER", "NODES")).lines().count() == ClusterProcesses.COUNT);
         try (RespClient client = new RespClient(members.get(other).respPort())) {
             assertThat((String) client.call("INFO", "cluster")).contains("cluster_enabled:1\r\n");
+            client.call("CLUSTER", "SLOTS");
+            assertThat(client.call("SCRIPT", "FLUSH")).isEqualTo("OK");
+            assertThat(client.call("MULTI")).isEqualTo("OK");
+            assertThat(client.call("INCR", "a")).isEqualTo(new RespClient.ErrorReply("MOVED 15495 " + address));
+            assertThat(client.call("DISCARD")).isEqualTo("OK");
             assertThat(client.call("READONLY")).isEqualTo("OK");
+            assertThat(client.call("EVAL_RO", "return 1", "1", "a")).isEqualTo(1L);
+            assertThat(client.call("EVAL", "return redis.call('del', 'a')", "1", "a"))
+                    .isEqualTo(new RespClient.ErrorReply("MOVED 15495 " + address));
+            assertThat(client.call("SMOVE", "a", "b", "member")).asString().contains("CROSSSLOT");
+            assertThat(client.call("SORT_RO", "ids", "BY", "*")).asString().contains("denied in Cluster mode");
+            assertThat(members.call(other, "SORT_RO", "ids", "BY", "*")).isEqualTo(List.of());
             assertThat(client.call("CLUSTER", "KEYSLOT", "a")).isEqualTo(15_495L);
             assertThat(client.call("SET", "a", "2")).isEqualTo(new RespClient.ErrorReply("MOVED 15495 " + address));
             assertThat(client.call("XREADGROUP", "GROUP", "g", "c", "STREAMS", "a", ">"))

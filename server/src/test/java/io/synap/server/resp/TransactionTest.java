@@ -58,6 +58,14 @@ class TransactionTest {
     }
 
     @Test
+    void aSingleServerHasNoSlotsEvenForAClientThatAsks() throws IOException {
+        try (RawConnection client = connect()) {
+            assertThat(client.call("CLUSTER", "SLOTS")).contains("cluster support disabled");
+            assertThat(exec(client, "INCR a", "INCR b")).isEqualTo("*2\r\n:1\r\n:1\r\n");
+        }
+    }
+
+    @Test
     void concurrentClientsNeverSeeHalfOfATransaction() throws Exception {
         Callable<Void> writer = () -> {
             try (RawConnection client = connect()) {

@@ -29,6 +29,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What clients see of a shard that moves. Each test uses a shard of its own, by the part in braces. */
 @Timeout(120)
@@ -92,7 +94,7 @@ class MovedShardTest {
             }
             assertThat(groups.call(2, "SORT", "{sort}ids", "STORE", "{stays}ids"))
                     .asString()
-                    .startsWith("CROSSSLOT");
+                    .isEqualTo("CROSSSLOT Keys in request don't hash to the same slot");
             groups.call(2, "DEL", "{sort}ids", "{sort}name1");
         } finally {
             groups.move("{sort}", 1);
@@ -123,11 +125,54 @@ class MovedShardTest {
         }
     }
 
+    /** The replies of the last command, as Redis Cluster has them. A and B stand for keys of two slots in one group. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+        SUNION A B                                  | CROSSSLOT Keys in request don't hash to the same slot
+        SUNION A A2                                 | []
+        ZUNIONSTORE A 1 B                           | CROSSSLOT
+        BLPOP A B 0.001                             | CROSSSLOT
+        SORT A STORE B                              | CROSSSLOT
+        WATCH A B                                   | CROSSSLOT
+        MGET A B                                    | CROSSSLOT
+        MGET A A2                                   | [null, null]
+        XREAD STREAMS A B 0 0                       | CROSSSLOT
+        MULTI; GET A; GET B                         | QUEUED
+        MULTI; GET A; GET B; EXEC                   | CROSSSLOT
+        MULTI; MGET A B; EXEC                       | EXECABORT
+        WATCH B; MULTI; GET A; PING; GET A2; EXEC   | [null, PONG, null]
+        EVAL return 2 A B                           | CROSSSLOT
+        EVAL return(redis.call('exists','B')) 1 A   | 0
+        EVAL redis.call('mget','A','B') 0           | non local key
+        EVAL #!lua~redis.call('get','B') 1 A        | keys that do not hash to the same slot
+        EVAL #!lua~redis.call('get','A')~redis.call('get','B') 0                | keys that do not hash to the same slot
+        EVAL #!lua_flags=allow-cross-slot-keys~return(redis.call('ttl','B')) 1 A | -2
+        """)
+    void onlyClusterClientsNeedOneSlot(String commands, String reply) throws IOException {
+        try (RespClient plain = groups.connect(1);
+                RespClient knowsSlots = groups.connect(1)) {
+            knowsSlots.call("CLUSTER", "SLOTS");
+            Object last = null;
+            for (String line : commands.split("; ", -1)) {
+                String[] command = Arrays.stream(line.split(" "))
+                        .map(word ->
+                                word.replaceAll("\\bA(?=2|\\b)", "{stays}a").replaceAll("\\bB\\b", "{tx}b"))
+                        .map(word -> word.replace('~', '\n').replace('_', ' '))
+                        .toArray(String[]::new);
+                assertThat(String.valueOf(plain.call(command))).doesNotContain("Error");
+                last = knowsSlots.call(command);
+            }
+            assertThat(String.valueOf(last)).contains(reply);
+        }
+    }
+
     @Test
     void everyKindOfDataMovesAndReturns() {
         String large = "x".repeat(3 * ShardWriter.PIECE_BYTES_MAX);
         groups.call(1, "SET", "{a}key", "value", "EX", "1000");
         groups.call(1, "SET", "{a}large", large);
+        String fill = "redis.call('select', 3) for i = 1, 2000 do redis.call('zadd', KEYS[1], i, i) end";
+        groups.call(1, "EVAL", fill, "1", "{a}sorted");
         groups.call(1, "QCREATE", "{a}jobs");
         groups.call(1, "QPUBLISH", "{a}jobs", "first");
         groups.call(1, "XADD", "{a}room", "5-1", "field", "value");
@@ -144,6 +189,8 @@ class MovedShardTest {
         assertThat(groups.node(1).engine().shard(TwoGroups.shardOf("a")).keyCount())
                 .isZero();
         assertThat(groups.call(2, "GET", "{a}large")).isEqualTo(large);
+        String rank = "redis.call('select', 3) return redis.call('zrank', KEYS[1], 2000)";
+        assertThat(groups.call(2, "EVAL", rank, "1", "{a}sorted")).isEqualTo(1999L);
         assertThat((Long) groups.call(2, "TTL", "{a}key")).isBetween(900L, 1000L);
         assertThat(groups.call(2, "QACK", "{a}jobs", receipt)).isEqualTo(1L);
 

@@ -40,7 +40,7 @@ record SortPattern(int argument, boolean isElement, int star, int arrow) {
         String text = request.text(argument);
         int star = text.indexOf('*');
         int arrow = text.indexOf("->", star + 1);
-        if (star >= 0 && !request.access().groups().servesAll() && !hasSlotOfKey(request, argument, text, star)) {
+        if (star >= 0 && request.needsOneSlot() && !hasSlotOfKey(request, argument, text, star)) {
             throw Arguments.error(option
                     + " option of SORT denied in Cluster mode when keys formed by the pattern may be in"
                     + " different slots.");
