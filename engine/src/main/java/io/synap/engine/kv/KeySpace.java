@@ -252,8 +252,8 @@ public final class KeySpace {
             fillGap(value, content);
             LargeValues.write(value, content.at, content.length, content.source);
         } else {
-            int bytes = Entry.blockBytes(keyLength, expires, total);
-            if (!Slab.fits(entry, bytes)) {
+            // The size of the block is at the start of its page, which is seldom in the processor's cache.
+            if (total != Entry.valueLength(entry) && !Slab.fits(entry, Entry.blockBytes(keyLength, expires, total))) {
                 return false;
             }
             long value = Entry.value(entry);
