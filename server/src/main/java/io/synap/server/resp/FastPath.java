@@ -12,6 +12,7 @@ import io.synap.protocol.operation.OperationType;
 import io.synap.server.command.AccessControl;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.node.Access;
+import io.synap.server.script.Invocation;
 import io.synap.server.security.Domain;
 import io.synap.server.security.Permission;
 import io.synap.server.security.Rights;
@@ -49,6 +50,11 @@ final class FastPath {
     private static final long AUTOMATIC_ID = NameTable.word("$1\r\n*\r\n", 0);
     private static final long AUTOMATIC_ID_MASK = 0xff_ff_ff_ff_ff_ff_ffL;
     private static final int AUTOMATIC_ID_BYTES = 7;
+
+    /** The first letters of EVAL and EVALSHA. The parser reads these commands; only their keys are prefetched. */
+    private static final int SCRIPT = (int) NameTable.word("EVAL", 0);
+
+    private static final int SCRIPT_MASK = 0xdf_df_df_df;
 
     private static final int APPEND_INDEX = CommandCatalogue.indexOf("XADD");
     private static final int SET_INDEX = CommandCatalogue.indexOf("SET");
@@ -148,6 +154,9 @@ final class FastPath {
             keys++;
             at = next;
         }
+        for (long next; keys < Lookahead.KEYS_MAX && (next = addKeyOfScript(at, end)) != 0; keys++) {
+            at = next;
+        }
         if (keys > 1) {
             lookahead.load(access.database());
         } else {
@@ -155,6 +164,32 @@ final class FastPath {
         }
         // Skips at least one byte, so that a request of another form is not examined twice.
         return Math.max(at, start + 1);
+    }
+
+    /** Adds the first key of a script with few arguments. Returns the address after the request, 0 for any other request. */
+    private long addKeyOfScript(long start, long end) {
+        if (end - start < SHORTEST_BYTES || (Memory.getInt(start + 8) & SCRIPT_MASK) != SCRIPT) {
+            return 0;
+        }
+        long at = start + 4;
+        long key = 0;
+        int keyLength = 0;
+        for (int i = 0; i < Memory.getByte(start + 1) - '0'; i++) {
+            long argument = length(at, end);
+            at = argument + length + 2;
+            if (argument == 0 || at > end) {
+                return 0;
+            }
+            if (i == Invocation.FIRST_KEY) {
+                key = argument;
+                keyLength = length;
+            }
+        }
+        if (key == 0 || keyLength > EncodedOperation.KEY_BYTES_MAX) {
+            return 0;
+        }
+        lookahead.add(key, keyLength);
+        return at;
     }
 
     private static boolean isGet(long at) {
