@@ -72,3 +72,7 @@ return {struct.pack('>bHi3<Ilfd', -1, 258, -2, 7, 2^40, 0.5, 0.1), struct.pack('
 return {{struct.unpack('dLc0', struct.pack('dLc0', 12, 5, 'hello'))}, {struct.unpack('>hBs', '\0\255\254\200ab\0', 2)}}
 return struct.unpack('i', 'a')
 return struct.pack('y', 1)
+local t = {1, 2, 3, 4} table.insert(t, '2', 7) table.insert(t, 2.9, 8) table.insert(t, 9, 9) table.insert(t, -1.5, 6) return {t[-1], t[9], t[10], unpack(t, 2, 7)}
+local t = {1, 2, 3, 4, 5} return {{table.remove(t, 2)}, {table.remove(t)}, {table.remove(t, 0)}, {table.remove(t, 4)}, {table.remove(t, 3.5)}, {table.remove({})}, t}
+local t = setmetatable({1, 2}, {__index = error, __newindex = error}) table.insert(t, 1, 0) return {table.remove(t, 2), t[1], t[2], #t}
+return {loadstring('return "' .. ('x'):rep(5000) .. '"')():len(), select('#', loadstring('')()), select(2, loadstring('return +'))}

@@ -74,12 +74,13 @@ public final class Control {
     }
 
     /** Returns whether the script may have allocated much. After this call no other thread uses the state of Lua. */
-    synchronized boolean end() {
+    synchronized boolean end(Frame frame) {
         isRunning = false;
-        depth = 0;
         if (!isGuarded) {
             return false;
         }
+        // The coroutines of a stopped script would keep their memory.
+        leave(frame, 0);
         isGuarded = false;
         Lua.setHook(threads[0], 0, 0, 0);
         Lua.setAllocator(threads[0], plainAllocator, slot);

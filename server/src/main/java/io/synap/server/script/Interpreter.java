@@ -1,6 +1,5 @@
 package io.synap.server.script;
 
-import io.synap.protocol.resp.RespArguments;
 import java.lang.invoke.MethodHandles;
 import java.lang.ref.Cleaner;
 import java.util.HashMap;
@@ -25,6 +24,7 @@ public final class Interpreter {
     private static final int COMPILE = 3;
     private static final int LOAD_LIBRARY = 4;
     private static final int COMPILED = 5;
+    private static final int BOTTOM = COMPILED + ArgumentTables.PLACES;
 
     private final Control control = new Control();
     private final Output result = new Output();
@@ -34,7 +34,13 @@ public final class Interpreter {
     private @Nullable Throwable fault;
 
     /** What belongs to one state. */
-    private record Parts(long state, int slot, Frame frame, Sandbox sandbox, Cleaner.Cleanable cleanable) {}
+    private record Parts(
+            long state,
+            int slot,
+            Frame frame,
+            Sandbox sandbox,
+            ArgumentTables arguments,
+            Cleaner.Cleanable cleanable) {}
 
     /** Linked when the first script runs. */
     private static final class Callbacks {
@@ -86,7 +92,7 @@ public final class Interpreter {
         Frame frame = own.frame();
         own.sandbox().begin(null, 0);
         own.sandbox().registered().clear();
-        forgetArguments(frame);
+        own.arguments().forget();
         begin(own, Control.NEVER, LOAD_MILLIS_MAX, limits);
         String error = "";
         int index = compiled.size() + 1;
@@ -141,14 +147,14 @@ public final class Interpreter {
                 control.guard();
             }
             result.clear();
-            if (call(own, pushCall(own.frame(), call, index))) {
+            if (call(own, pushCall(own, call, index))) {
                 own.sandbox().writeResult(result, call.resp3());
             } else {
                 String place = own.sandbox().errorPlace();
                 fail(own.sandbox().error() + " script: " + call.name()
                         + (place.isEmpty() ? "." : ", on @" + place + "."));
             }
-        } catch (LuaError | Output.Full stopped) {
+        } catch (LuaError | Output.Full | OutOfMemoryError stopped) {
             control.stop(Stop.MEMORY);
         } finally {
             end(own, limits);
@@ -180,41 +186,17 @@ public final class Interpreter {
     }
 
     /** Pushes the function, and returns the number of arguments that follow it. */
-    private static int pushCall(Frame frame, Invocation call, int index) {
-        int firstValue = Invocation.FIRST_KEY + call.keys();
-        Lua.getAt(frame.state, COMPILED, index);
+    private static int pushCall(Parts own, Invocation call, int index) {
         if (call.function().isEmpty()) {
-            frame.push(Word.KEYS);
-            pushList(frame, call.arguments(), Invocation.FIRST_KEY, firstValue);
-            Lua.set(frame.state, GLOBALS);
-            frame.push(Word.ARGV);
-            pushList(frame, call.arguments(), firstValue, call.arguments().count());
-            Lua.set(frame.state, GLOBALS);
+            own.arguments().setGlobals(call);
+            Lua.getAt(own.state(), COMPILED, index);
             return 0;
         }
-        forgetArguments(frame);
-        frame.push(call.function());
-        Lua.get(frame.state, -2);
-        pushList(frame, call.arguments(), Invocation.FIRST_KEY, firstValue);
-        pushList(frame, call.arguments(), firstValue, call.arguments().count());
-        return 2;
-    }
-
-    private static void forgetArguments(Frame frame) {
-        for (Word each : List.of(Word.KEYS, Word.ARGV)) {
-            frame.push(each);
-            frame.pushNil();
-            Lua.set(frame.state, GLOBALS);
-        }
-    }
-
-    private static void pushList(Frame frame, RespArguments arguments, int from, int to) {
-        Lua.pushTable(frame.state, to - from, 0);
-        for (int i = from; i < to; i++) {
-            frame.check();
-            frame.push(arguments.address(i), arguments.length(i));
-            Lua.setAt(frame.state, -2, i - from + 1);
-        }
+        own.arguments().forget();
+        Lua.getAt(own.state(), COMPILED, index);
+        own.frame().push(call.function());
+        Lua.get(own.state(), -2);
+        return own.arguments().push(call);
     }
 
     private boolean call(Parts own, int arguments) {
@@ -269,14 +251,14 @@ public final class Interpreter {
     }
 
     private void end(Parts own, ScriptLimits limits) {
-        boolean mayBeLarge = control.end();
+        boolean mayBeLarge = control.end(own.frame());
         Watchdog.end(own.slot());
-        Lua.setTop(own.state(), COMPILED);
+        Lua.setTop(own.state(), BOTTOM);
         if (mayBeLarge && control.reason() != null && (control.hasRefused() || control.reason() == Stop.MEMORY)) {
             close();
         } else if (mayBeLarge && control.usedBytes() > Math.min(KEPT_BYTES_MAX, limits.bytesMax() / 2)) {
             // The garbage of one script must not count for the next.
-            forgetArguments(own.frame());
+            own.arguments().forget();
             Lua.collect(own.state(), 2, 0);
         }
         own.frame().out.clear();
@@ -303,8 +285,9 @@ public final class Interpreter {
             frame.state = state;
             control.attach(state, slot);
             Sandbox sandbox = new Sandbox(frame, control);
-            sandbox.install(Callbacks.BUILTIN, slot << 8, COMPILED);
-            parts = new Parts(state, slot, frame, sandbox, CLEANER.register(this, closing(state, slot)));
+            sandbox.install(Callbacks.BUILTIN, slot << 8, BOTTOM);
+            ArgumentTables arguments = new ArgumentTables(frame, GLOBALS, COMPILED + 1);
+            parts = new Parts(state, slot, frame, sandbox, arguments, CLEANER.register(this, closing(state, slot)));
         }
         return parts;
     }

@@ -34,6 +34,7 @@ final class Lua {
     private static final MethodHandle RESERVE = NativeLua.function("lua_checkstack", "(JI)I");
     private static final MethodHandle TOP = NativeLua.leaf("lua_gettop", "(J)I");
     private static final MethodHandle SET_TOP = NativeLua.leaf("lua_settop", "(JI)V");
+    private static final MethodHandle REPLACE = NativeLua.leaf("lua_replace", "(JI)V");
     private static final MethodHandle TYPE = NativeLua.leaf("lua_type", "(JI)I");
     private static final MethodHandle IS_NUMBER = NativeLua.leaf("lua_isnumber", "(JI)I");
     private static final MethodHandle TO_NUMBER = NativeLua.leaf("lua_tonumber", "(JI)D");
@@ -48,6 +49,7 @@ final class Lua {
     private static final MethodHandle PUSH_TEXT = NativeLua.function("lua_pushlstring", "(JJJ)V");
     private static final MethodHandle PUSH_FUNCTION = NativeLua.function("lua_pushcclosure", "(JJI)V");
     private static final MethodHandle PUSH_TABLE = NativeLua.function("lua_createtable", "(JII)V");
+    private static final MethodHandle PUSH_METATABLE = NativeLua.leaf("lua_getmetatable", "(JI)I");
     private static final MethodHandle GET = NativeLua.leaf("lua_rawget", "(JI)V");
     private static final MethodHandle GET_AT = NativeLua.leaf("lua_rawgeti", "(JII)V");
     private static final MethodHandle SET = NativeLua.function("lua_rawset", "(JI)V");
@@ -169,6 +171,14 @@ final class Lua {
         }
     }
 
+    static void replace(long state, int index) {
+        try {
+            REPLACE.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
     static int type(long state, int index) {
         try {
             return (int) TYPE.invokeExact(state, index);
@@ -276,6 +286,14 @@ final class Lua {
     static void pushTable(long state, int elements, int fields) {
         try {
             PUSH_TABLE.invokeExact(state, elements, fields);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int pushMetatable(long state, int index) {
+        try {
+            return (int) PUSH_METATABLE.invokeExact(state, index);
         } catch (Throwable fault) {
             throw new IllegalStateException(fault);
         }

@@ -3,10 +3,10 @@
 local builtins, null = ...
 
 local type, select, error, tostring, tonumber, pairs, ipairs = type, select, error, tostring, tonumber, pairs, ipairs
-local rawget, rawset, unpack, xpcall, loadstring, setfenv = rawget, rawset, unpack, xpcall, loadstring, setfenv
-local collectgarbage, setmetatable = collectgarbage, setmetatable
+local rawget, rawset, unpack, xpcall, load, setfenv = rawget, rawset, unpack, xpcall, load, setfenv
+local collectgarbage, getmetatable, setmetatable = collectgarbage, getmetatable, setmetatable
 local sub, rep, byte = string.sub, string.rep, string.byte
-local insert, sort, concat = table.insert, table.sort, table.concat
+local insert, remove, sort, concat = table.insert, table.remove, table.sort, table.concat
 local create, resume = coroutine.create, coroutine.resume
 
 local libraries = {
@@ -73,14 +73,41 @@ function globals.pairs(...)
   return function(_, key) return step(content, key) end
 end
 
+-- Lists. Lua moves the elements in C, where nothing can stop it, and a small table with gaps can have a length of millions.
+
+local function shift(list, first, last, step)
+  if getmetatable(list) == nil then
+    for i = first, last, step do list[i] = list[i + step] end
+  else
+    for i = first, last, step do rawset(list, i, rawget(list, i + step)) end
+  end
+end
+
+local function integer(position, name)
+  local number = tonumber(position)
+  if not number then error("bad argument #2 to '" .. name .. "' (number expected, got " .. type(position) .. ')') end
+  return number - number % (number < 0 and -1 or 1)
+end
+
 function table.insert(list, ...)
   if hidden[list] then refuse() end
-  -- Lua moves every position up to the end, also the negative ones.
-  if select('#', ...) == 2 then
-    local position = tonumber((...))
-    if position and not (position > -1e6 and position < 2^31) then error("bad argument #2 to 'insert' (position out of bounds)") end
-  end
-  return insert(list, ...)
+  if select('#', ...) ~= 2 or type(list) ~= 'table' then return insert(list, ...) end
+  local position, value = ...
+  position = integer(position, 'insert')
+  if not (position > -1e6 and position < 2^31) then error("bad argument #2 to 'insert' (position out of bounds)") end
+  shift(list, #list + 1, position + 1, -1)
+  rawset(list, position, value)
+end
+
+function table.remove(list, position)
+  if position == nil or type(list) ~= 'table' then return remove(list) end
+  local last = #list
+  position = integer(position, 'remove')
+  if not (position >= 1 and position <= last) then return end
+  local value = rawget(list, position)
+  shift(list, position, last - 1, 1)
+  rawset(list, last, nil)
+  return value
 end
 
 -- Errors. A function of Java raises one through a hook, which own.caught removes. A handler of xpcall runs after the stack is
@@ -142,7 +169,8 @@ function globals.unpack(list, first, last)
 end
 
 function globals.collectgarbage(option, size)
-  if option == 'stop' or option == 'setpause' or option == 'setstepmul' then return 0 end
+  local name = type(option) == 'string' and string.match(option, '^%Z*') -- Lua reads it up to a zero byte.
+  if name == 'stop' or name == 'setpause' or name == 'setstepmul' then return 0 end
   return collectgarbage(option, size)
 end
 
@@ -165,7 +193,12 @@ string.dump = nil
 
 local function compile(code, name)
   if byte(code) == 27 then return nil, 'binary chunks are not allowed' end
-  local chunk, problem = loadstring(code, name)
+  -- The parser can be stopped only when it asks for more code, and it takes a minute for a very long condition.
+  local read = 0
+  local chunk, problem = load(function()
+    read = read + 1024
+    return sub(code, read - 1023, read)
+  end, name)
   return chunk and setfenv(chunk, environment), problem
 end
 

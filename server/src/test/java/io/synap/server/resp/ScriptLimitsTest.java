@@ -73,6 +73,9 @@ class ScriptLimitsTest {
                 "local function f() return f() end f()",
                 "while true do redis.pcall('get', KEYS[1]) pcall(redis.call, 'nope') end",
                 "string.find(('a'):rep(40), ('a*'):rep(40) .. 'b')",
+                "local t = {a = 1, b = 1, c = 1} for i = 1, 1e5 do t[i] = i end while true do table.insert(t, -999999,"
+                        + " 1) end",
+                "local code = 'local a return a' .. (' or a'):rep(2e5) while true do loadstring(code) end",
                 "local s, t = ('a'):rep(1e6), {} for i = 1, 5e4 do t[i] = s end table.sort(t)"
             })
     void endlessScriptEndsAtTheTimeLimit(String script) throws IOException {
@@ -141,6 +144,51 @@ class ScriptLimitsTest {
         assertThat(eval("cjson.encode_number_precision(2) return cjson.encode(1.234)"))
                 .contains("1.2\r");
         assertThat(eval("return cjson.encode(1.234)")).contains("1.234");
+        eval("collectgarbage('stop') collectgarbage('stop\\0')");
+        assertThat(eval("local before = gcinfo() for i = 1, 5e4 do local t = {} end return gcinfo() - before < 2000"))
+                .isEqualTo(":1\r\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "KEYS[1] = 'left'",
+                "KEYS[2] = 'left'",
+                "KEYS[1], KEYS['1'] = nil, 'left'",
+                "ARGV.left = 1",
+                "setmetatable(KEYS, {__index = {'left', 'left'}})"
+            })
+    void changesOfTheArgumentsDoNotReachTheNextScript(String change) throws IOException {
+        String show = "return cjson.encode({KEYS, ARGV, KEYS[2]})";
+        client.call("SCRIPT", "LOAD", show);
+        assertThat(eval(change)).isEqualTo("$-1\r\n");
+        assertThat(other.call("EVAL", show, "1", OTHER_KEY)).isEqualTo("$10\r\n[[\"b\"],{}]\r\n");
+    }
+
+    @Test
+    void pipelinedScriptsHaveTheirOwnArgumentsAlsoIfTheLastIsIncomplete() throws IOException {
+        String script = "return (KEYS[1] or '-') .. (ARGV[1] or '-')";
+        String last = RawConnection.encode(List.of("eval", script, "1", "e", "5"));
+        client.send(RawConnection.encode(List.of("EVAL", script, "1", "a", "1"))
+                + RawConnection.encode(List.of("EVAL", script, "1", "b", "2"))
+                + RawConnection.encode(List.of("EVAL", script, "0", "3"))
+                + RawConnection.encode(List.of("EVAL", script, "0"))
+                + RawConnection.encode(List.of("EVAL", script, "1", "d"))
+                + last.substring(0, last.length() - 10));
+        for (String expected : List.of("a1", "b2", "-3", "--", "d-")) {
+            assertThat(client.reply()).isEqualTo("$2\r\n" + expected + "\r\n");
+        }
+        client.send(last.substring(last.length() - 10));
+        assertThat(client.reply()).isEqualTo("$2\r\ne5\r\n");
+    }
+
+    @Test
+    void stoppedCoroutineKeepsNoMemory() throws IOException {
+        SERVER.server().change(new ScriptLimits(LONG_MILLIS, 100, BYTES));
+        client.call("MULTI");
+        eval("coroutine.wrap(function() local t = {} for i = 1, 1e5 do t[i] = i end while true do end end)()");
+        eval("collectgarbage() return gcinfo() < 1000");
+        assertThat(client.call("EXEC")).contains("scripts.loop_time_millis_max").endsWith(":1\r\n");
     }
 
     @Test
