@@ -24,6 +24,9 @@ class ScriptLimitsTest {
 
     private static final String OTHER_KEY = "b";
 
+    /** Each collection only halves a stack that an earlier script has made large. */
+    private static final String COLLECT = "for i = 1, 16 do collectgarbage() end ";
+
     private final RawConnection client = new RawConnection(SERVER.port());
     private final RawConnection other = new RawConnection(SERVER.port());
 
@@ -80,7 +83,7 @@ class ScriptLimitsTest {
             })
     void endlessScriptEndsAtTheTimeLimit(String script) throws IOException {
         client.call("SCRIPT", "LOAD", script);
-        SERVER.server().change(new ScriptLimits(30, LONG_MILLIS, BYTES));
+        SERVER.server().change(new ScriptLimits(30, LONG_MILLIS, ScriptLimits.DEFAULTS.bytesMax()));
         assertThat(eval(script)).startsWith("-ERR Script exceeded the time limit of 30 ms (scripts.time_millis_max)");
     }
 
@@ -144,7 +147,7 @@ class ScriptLimitsTest {
         assertThat(eval("cjson.encode_number_precision(2) return cjson.encode(1.234)"))
                 .contains("1.2\r");
         assertThat(eval("return cjson.encode(1.234)")).contains("1.234");
-        eval("collectgarbage('stop') collectgarbage('stop\\0')");
+        eval(COLLECT + "collectgarbage('stop') collectgarbage('stop\\0')");
         assertThat(eval("local before = gcinfo() for i = 1, 5e4 do local t = {} end return gcinfo() - before < 2000"))
                 .isEqualTo(":1\r\n");
     }
@@ -187,7 +190,7 @@ class ScriptLimitsTest {
         SERVER.server().change(new ScriptLimits(LONG_MILLIS, 100, BYTES));
         client.call("MULTI");
         eval("coroutine.wrap(function() local t = {} for i = 1, 1e5 do t[i] = i end while true do end end)()");
-        eval("collectgarbage() return gcinfo() < 1000");
+        eval(COLLECT + "return gcinfo() < 1000");
         assertThat(client.call("EXEC")).contains("scripts.loop_time_millis_max").endsWith(":1\r\n");
     }
 
