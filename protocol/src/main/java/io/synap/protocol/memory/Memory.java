@@ -2,6 +2,7 @@ package io.synap.protocol.memory;
 
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -15,7 +16,7 @@ import java.nio.ByteOrder;
  * input; they come from one of Synap's allocators or from a live direct buffer.
  */
 public final class Memory {
-    private static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
+    private static final MemorySegment ALL = Accessors.ALL;
     private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
     private static final ValueLayout.OfShort SHORT =
             ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -27,42 +28,85 @@ public final class Memory {
     private static final VarHandle ARRAY_LONG =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
+    private static final Accessors ACCESSORS = new Accessors(Accessors.isUnsafeAllowed());
+    private static final MethodHandle GET_BYTE = ACCESSORS.getter("getByte", BYTE);
+    private static final MethodHandle GET_SHORT = ACCESSORS.getter("getShort", SHORT);
+    private static final MethodHandle GET_INT = ACCESSORS.getter("getInt", INT);
+    private static final MethodHandle GET_LONG = ACCESSORS.getter("getLong", LONG);
+    private static final MethodHandle PUT_BYTE = ACCESSORS.setter("putByte", BYTE);
+    private static final MethodHandle PUT_SHORT = ACCESSORS.setter("putShort", SHORT);
+    private static final MethodHandle PUT_INT = ACCESSORS.setter("putInt", INT);
+    private static final MethodHandle PUT_LONG = ACCESSORS.setter("putLong", LONG);
+    private static final MethodHandle COPY = ACCESSORS.copier();
+
     private Memory() {}
 
     public static byte getByte(long address) {
-        return ALL.get(BYTE, address);
+        try {
+            return (byte) GET_BYTE.invokeExact(address);
+        } catch (Throwable thrown) {
+            throw Accessors.unchecked(thrown);
+        }
     }
 
     public static int getUnsignedByte(long address) {
-        return ALL.get(BYTE, address) & 0xff;
+        return getByte(address) & 0xff;
     }
 
     public static int getUnsignedShort(long address) {
-        return ALL.get(SHORT, address) & 0xffff;
+        try {
+            return (short) GET_SHORT.invokeExact(address) & 0xffff;
+        } catch (Throwable thrown) {
+            throw Accessors.unchecked(thrown);
+        }
     }
 
     public static int getInt(long address) {
-        return ALL.get(INT, address);
+        try {
+            return (int) GET_INT.invokeExact(address);
+        } catch (Throwable thrown) {
+            throw Accessors.unchecked(thrown);
+        }
     }
 
     public static long getLong(long address) {
-        return ALL.get(LONG, address);
+        try {
+            return (long) GET_LONG.invokeExact(address);
+        } catch (Throwable thrown) {
+            throw Accessors.unchecked(thrown);
+        }
     }
 
     public static void putByte(long address, byte value) {
-        ALL.set(BYTE, address, value);
+        try {
+            PUT_BYTE.invokeExact(address, value);
+        } catch (Throwable thrown) {
+            throw Accessors.unchecked(thrown);
+        }
     }
 
     public static void putShort(long address, short value) {
-        ALL.set(SHORT, address, value);
+        try {
+            PUT_SHORT.invokeExact(address, value);
+        } catch (Throwable thrown) {
+            throw Accessors.unchecked(thrown);
+        }
     }
 
     public static void putInt(long address, int value) {
-        ALL.set(INT, address, value);
+        try {
+            PUT_INT.invokeExact(address, value);
+        } catch (Throwable thrown) {
+            throw Accessors.unchecked(thrown);
+        }
     }
 
     public static void putLong(long address, long value) {
-        ALL.set(LONG, address, value);
+        try {
+            PUT_LONG.invokeExact(address, value);
+        } catch (Throwable thrown) {
+            throw Accessors.unchecked(thrown);
+        }
     }
 
     /** Acquire read; pairs with {@link #putLongRelease}. */
@@ -82,7 +126,11 @@ public final class Memory {
 
     /** Copies; the ranges may overlap. */
     public static void copy(long source, long target, long length) {
-        MemorySegment.copy(ALL, source, ALL, target, length);
+        try {
+            COPY.invokeExact(source, target, length);
+        } catch (Throwable thrown) {
+            throw Accessors.unchecked(thrown);
+        }
     }
 
     public static void copy(byte[] source, int offset, long target, int length) {
