@@ -24,6 +24,8 @@ public final class RespParser {
         HELD
     }
 
+    private static final int SHORT_LINE_BYTES_MAX = "$99\r\n".length();
+
     private final RespLimits limits;
     private final RespArguments arguments = new RespArguments();
     private State state = State.BEGIN;
@@ -115,39 +117,67 @@ public final class RespParser {
     }
 
     private boolean count(long start, long end) {
-        int lineEnd = lineEnd(start, end, "too big mbulk count string");
-        if (lineEnd < 0) {
-            return false;
+        long count = shortLine(start, end, '*');
+        if (count < 0) {
+            int lineEnd = lineEnd(start, end, "too big mbulk count string");
+            if (lineEnd < 0) {
+                return false;
+            }
+            count = number(start + 1, start + lineEnd);
+            position = lineEnd + 2;
         }
-        long count = number(start + 1, start + lineEnd);
         if (count > limits.argumentsMax()) {
             throw malformed("invalid multibulk length");
         }
         argumentsLeft = (int) Math.max(0, count);
-        position = lineEnd + 2;
         state = State.BULK_LENGTH;
         return true;
     }
 
     private boolean bulkLength(long start, long end) {
-        int lineEnd = lineEnd(start, end, "too big bulk count string");
-        if (lineEnd < 0) {
-            return false;
+        long length = shortLine(start, end, '$');
+        if (length < 0) {
+            int lineEnd = lineEnd(start, end, "too big bulk count string");
+            if (lineEnd < 0) {
+                return false;
+            }
+            byte first = Memory.getByte(start + position);
+            if (first != '$') {
+                char shown = first == '\r' || first == '\n' ? ' ' : (char) (first & 0xff);
+                throw malformed("expected '$', got '" + shown + "'");
+            }
+            length = number(start + position + 1, start + lineEnd);
+            position = lineEnd + 2;
         }
-        byte first = Memory.getByte(start + position);
-        if (first != '$') {
-            char shown = first == '\r' || first == '\n' ? ' ' : (char) (first & 0xff);
-            throw malformed("expected '$', got '" + shown + "'");
-        }
-        long length = number(start + position + 1, start + lineEnd);
         if (length < 0 || length > limits.bulkBytesMax()) {
             throw malformed("invalid bulk length");
         }
         bulkLength = (int) length;
-        position = lineEnd + 2;
         state = State.BULK;
         checkSize(bulkEnd());
         return true;
+    }
+
+    /** Reads the usual line, which has a number from 1 to 99 after its prefix. For any other it returns -1 and reads nothing. */
+    private int shortLine(long start, long end, char prefix) {
+        if (end - start - position < SHORT_LINE_BYTES_MAX) {
+            return -1;
+        }
+        int line = Memory.getInt(start + position);
+        int first = (line >> 8 & 0xff) - '0';
+        int second = (line >> 16 & 0xff) - '0';
+        if ((line & 0xff) != prefix || first < 1 || first > 9) {
+            return -1;
+        }
+        if (second == '\r' - '0') {
+            position += SHORT_LINE_BYTES_MAX - 1;
+            return first;
+        }
+        if (second < 0 || second > 9 || line >> 24 != '\r') {
+            return -1;
+        }
+        position += SHORT_LINE_BYTES_MAX;
+        return first * 10 + second;
     }
 
     /** The offset of the line's CR if its LF has arrived too, else -1. */
