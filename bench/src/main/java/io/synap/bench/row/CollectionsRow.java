@@ -56,9 +56,15 @@ final class CollectionsRow implements Row {
         List<Figure> figures = new ArrayList<>();
         long count = stage.settings().count(COUNT);
         try (Contestants contestants = stage.start(Persistence.NONE)) {
+            // The commands share code, which is compiled again when another one first uses it.
+            for (List<String> command : COMMANDS) {
+                for (BenchServer server : contestants.all()) {
+                    run(stage, server, command, "", new Samples());
+                }
+            }
             for (List<String> command : COMMANDS) {
                 String id = "collections." + command.getFirst().toLowerCase(Locale.ROOT);
-                // The first round fills the key and warms up.
+                // The first round is not counted either.
                 for (int round = 0; round <= stage.settings().rounds(); round++) {
                     for (BenchServer server : contestants.all()) {
                         run(stage, server, command, id, round == 0 ? new Samples() : samples);
