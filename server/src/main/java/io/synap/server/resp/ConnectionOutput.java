@@ -93,6 +93,10 @@ final class ConnectionOutput {
         loop.counts().sentBytes += bytes;
     }
 
+    boolean isUnflushed() {
+        return unflushed;
+    }
+
     /** Flushes written output to the socket; returns whether there was any. */
     boolean flush() {
         boolean wrote = unflushed;

@@ -122,12 +122,23 @@ final class RespConnection extends HalfCloseHandler implements Caller {
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ignored) {
+        if (output.isUnflushed() && context.channel().isWritable()) {
+            loop.queueFlush(this);
+        } else {
+            flushAfterRead();
+        }
+        updateReading();
+    }
+
+    /** Does nothing if the connection was closed while it waited in the {@link FlushQueue}. */
+    void flushAfterRead() {
         try {
-            flush();
+            if (context.channel().isActive()) {
+                flush();
+            }
         } catch (BufferLimitException limit) {
             refuseArriving(limit);
         }
-        updateReading();
     }
 
     /**
@@ -413,6 +424,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
     /** Closes the connection at once; unsent output is dropped. */
     void abort() {
         stops.add(ConnectionStops.CLOSING);
+        var _ = output.flush();
         var _ = context.close();
     }
 

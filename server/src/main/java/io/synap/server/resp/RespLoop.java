@@ -51,6 +51,7 @@ final class RespLoop {
     private final FastPath fastPath;
     private final CommandDispatcher dispatcher;
     private final OpenConnections connections;
+    private final FlushQueue flushes;
     private final ParserPool parsers;
     private final SlowCommandTimer slow;
     private final PauseGate pauses;
@@ -93,16 +94,18 @@ final class RespLoop {
         this.fastPath = new FastPath(access, shared.control(), reply, metrics, counts, settings);
         this.parsers = new ParserPool(settings.limits());
         this.slow = new SlowCommandTimer(shared, settings.limits(), counts);
-        this.call = new Call(this, reply, new KvCommands(access), newReceiver());
+        QueueLimits limits = settings.queues();
+        var receiver = new QueueReceiver(new QueueCommands(access, limits), RECEIVE_BYTES, limits.messageBytesMax());
+        this.call = new Call(this, reply, new KvCommands(access), receiver);
         this.commands = CommandTable.create(shared, reply, access, metrics);
         this.atomic = new AtomicCommands(this, reply);
         this.dispatcher = new CommandDispatcher(this, commands, call);
         this.connections = new OpenConnections(this);
+        this.flushes = new FlushQueue(eventLoop);
     }
 
-    private QueueReceiver newReceiver() {
-        QueueLimits limits = settings.queues();
-        return new QueueReceiver(new QueueCommands(access, limits), RECEIVE_BYTES, limits.messageBytesMax());
+    void queueFlush(RespConnection connection) {
+        flushes.add(connection, slow.lastLook());
     }
 
     /** Closes all connections. */
