@@ -2,8 +2,11 @@ package io.synap.client;
 
 import io.synap.client.change.Changes;
 import io.synap.client.codec.Codec;
+import io.synap.client.collection.Bitmaps;
 import io.synap.client.collection.Hashes;
+import io.synap.client.collection.HyperLogLogs;
 import io.synap.client.collection.Lists;
+import io.synap.client.collection.Places;
 import io.synap.client.collection.RedisCalls;
 import io.synap.client.collection.Sets;
 import io.synap.client.collection.SortedSets;
@@ -166,6 +169,21 @@ public final class SynapClient implements AutoCloseable {
     /** Sorted sets, whose items this codec converts. */
     public <V> SortedSets<V> sortedSets(Codec<V> codec) {
         return new SortedSets<>(caller, codec);
+    }
+
+    /** Strings as arrays of bits. */
+    public Bitmaps bitmaps() {
+        return new Bitmaps(caller);
+    }
+
+    /** HyperLogLogs, whose elements this codec converts. */
+    public <V> HyperLogLogs<V> hyperLogLogs(Codec<V> codec) {
+        return new HyperLogLogs<>(caller, codec);
+    }
+
+    /** Geo indexes, whose members this codec converts. */
+    public <V> Places<V> places(Codec<V> codec) {
+        return new Places<>(caller, codec);
     }
 
     /** Scripts, and any data command of the Redis protocol. */

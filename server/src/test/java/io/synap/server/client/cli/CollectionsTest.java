@@ -3,11 +3,15 @@ package io.synap.server.client.cli;
 import static io.synap.client.transport.Caller.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
 
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
+import io.synap.client.collection.Bitmaps;
 import io.synap.client.collection.Hashes;
+import io.synap.client.collection.HyperLogLogs;
 import io.synap.client.collection.Lists;
+import io.synap.client.collection.Places;
 import io.synap.client.collection.Scored;
 import io.synap.client.collection.Sets;
 import io.synap.client.collection.SortedSets;
@@ -106,6 +110,49 @@ class CollectionsTest {
         assertThat(await(sets.removeByScore("z", 0, 9))).isEqualTo(1);
         assertThat(await(sets.remove("z", List.of("b")))).isZero();
         assertThat(await(sets.size("z"))).isZero();
+    }
+
+    @Test
+    void bitmapsAreCombined() {
+        Bitmaps bitmaps = client.bitmaps();
+        assertThat(await(bitmaps.first("monday", true))).isEmpty();
+        assertThat(await(bitmaps.set("monday", 9, true))).isFalse();
+        assertThat(await(bitmaps.set("monday", 9, true))).isTrue();
+        await(bitmaps.set("monday", 20, true));
+        await(bitmaps.set("tuesday", 20, true));
+        assertThat(await(bitmaps.and("both", List.of("monday", "tuesday")))).isEqualTo(3);
+        await(bitmaps.or("either", List.of("monday", "tuesday")));
+        assertThat(await(bitmaps.first("both", true))).hasValue(20);
+        assertThat(await(bitmaps.get("both", 9))).isFalse();
+        assertThat(await(bitmaps.get("either", 9))).isTrue();
+        assertThat(await(bitmaps.count("either"))).isEqualTo(2);
+    }
+
+    @Test
+    void hyperLogLogsCountDistinctElements() {
+        HyperLogLogs<String> logs = client.hyperLogLogs(Codec.text());
+        assertThat(await(logs.add("today", List.of("ann", "bob")))).isTrue();
+        assertThat(await(logs.add("today", List.of("ann")))).isFalse();
+        await(logs.add("week", List.of("bob", "eve")));
+        assertThat(await(logs.merge("week", List.of("today")))).isEqualTo(3);
+        assertThat(await(logs.count("today"))).isEqualTo(2);
+    }
+
+    @Test
+    void placesAreFoundByDistance() {
+        Places<String> places = client.places(Codec.text());
+        Places.Position center = new Places.Position(0, 0);
+        assertThat(await(places.put("p", "east", new Places.Position(1, 0)))).isTrue();
+        await(places.put("p", "west", new Places.Position(-1e-7, 0)));
+        await(places.put("p", "far", new Places.Position(90, 45)));
+        assertThat(await(places.position("p", "far")).orElseThrow().latitude()).isCloseTo(45, within(1e-5));
+        assertThat(await(places.position("p", "absent"))).isEmpty();
+        assertThat(await(places.distance("p", "east", "west"))).hasValueCloseTo(111_226.0, within(2.0));
+        assertThat(await(places.distance("p", "east", "absent"))).isEmpty();
+        List<Places.Found<String>> near = await(places.near("p", center, 200_000, 5));
+        assertThat(near).extracting(Places.Found::member).containsExactly("west", "east");
+        assertThat(near.getLast().meters()).isCloseTo(111_226, within(2.0));
+        assertThat(await(places.near("p", center, 200_000, 1))).hasSize(1);
     }
 
     @Test

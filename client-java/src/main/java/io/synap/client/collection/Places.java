@@ -1,0 +1,85 @@
+package io.synap.client.collection;
+
+import io.synap.client.codec.Codec;
+import io.synap.client.transport.Caller;
+import io.synap.client.transport.Command;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.concurrent.CompletionStage;
+
+/** Members with a position on the earth. The key is a sorted set, so {@link SortedSets} removes and counts them. Thread-safe, immutable. */
+public final class Places<V> {
+    private static final Command GEOADD = Command.inSession("geospatial.geoadd");
+    private static final Command GEOPOS = Command.repeatable("geospatial.geopos");
+    private static final Command GEODIST = Command.repeatable("geospatial.geodist");
+    private static final Command GEORADIUS = Command.repeatable("geospatial.georadius");
+
+    /** In degrees. A stored position is exact to less than a meter. */
+    public record Position(double longitude, double latitude) {}
+
+    /** A member that a search has found, with its distance from the center. */
+    public record Found<V>(V member, Position position, double meters) {}
+
+    private final Calls<V> calls;
+
+    public Places(Caller caller, Codec<V> codec) {
+        calls = new Calls<>(caller, codec);
+    }
+
+    /** Adds or moves a member. Returns whether it was added. */
+    public CompletionStage<Boolean> put(String key, V member, Position position) {
+        Arguments location = Arguments.none()
+                .bytes("member", calls.encode(member))
+                .fraction("lon", position.longitude())
+                .fraction("lat", position.latitude());
+        return calls.call(
+                GEOADD,
+                Calls.key(key).objects("locations", List.of(location)),
+                result -> result.get("added").integer() > 0);
+    }
+
+    public CompletionStage<Optional<Position>> position(String key, V member) {
+        return calls.call(GEOPOS, Calls.key(key).bytesList("members", List.of(calls.encode(member))), result -> {
+            Value point = result.get("coordinates").elements().getFirst();
+            return point.isNull() ? Optional.empty() : Optional.of(positionOf(point));
+        });
+    }
+
+    /** In meters; empty if one of the members is absent. */
+    public CompletionStage<OptionalDouble> distance(String key, V one, V other) {
+        return calls.call(
+                GEODIST,
+                Calls.key(key).bytes("member1", calls.encode(one)).bytes("member2", calls.encode(other)),
+                result -> Calls.scoreIfAny(result.get("distance")));
+    }
+
+    /** At most this many members within a radius, the nearest first. */
+    public CompletionStage<List<Found<V>>> near(String key, Position center, double meters, int count) {
+        Arguments search = Calls.key(key)
+                .fraction("center_lon", center.longitude())
+                .fraction("center_lat", center.latitude())
+                .fraction("radius", meters)
+                .text("sort", "asc")
+                .integer("count", count);
+        return calls.call(
+                GEORADIUS,
+                search,
+                result -> result.get("results").elements().stream()
+                        .map(this::found)
+                        .toList());
+    }
+
+    private Found<V> found(Value place) {
+        return new Found<>(
+                calls.decode(place.get("member")),
+                positionOf(place.get("coord")),
+                place.get("distance").fraction());
+    }
+
+    private static Position positionOf(Value point) {
+        return new Position(point.get("lon").fraction(), point.get("lat").fraction());
+    }
+}
