@@ -2,10 +2,10 @@ package io.synap.server.client;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -49,7 +49,8 @@ final class CuttingRelay implements AutoCloseable {
         Socket server;
         try {
             server = new Socket(InetAddress.getLoopbackAddress(), target);
-        } catch (ConnectException nobodyThere) {
+        } catch (SocketException nobodyThere) {
+            // Refused, or reset because the server was killed at that moment.
             client.close();
             return;
         }
