@@ -34,6 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -257,6 +258,7 @@ final class OpenApiContractTest {
 
     @Test
     @Order(8)
+    @Tag("slow")
     void boundariesAreAcceptedAndNoValueBreaksTheServer() throws Exception {
         client.replace("\"wait_ms\":2000", "\"wait_ms\":0");
         Set<Route> tried = new HashSet<>();

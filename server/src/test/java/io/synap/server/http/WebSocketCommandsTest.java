@@ -22,6 +22,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -217,6 +218,7 @@ final class WebSocketCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void whoReadsNothingForLongIsClosedAndLeavesNoMemory() throws IOException {
         WebSocketSettings strict =
                 new WebSocketSettings(true, 1 << 20, 256L << 10, 64L << 20, 100, 64, 30_000, 90_000, 2_000, false);

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +59,7 @@ class CollectionRestartTest {
     }
 
     @Test
+    @Tag("slow")
     void theStopOfTheServerEndsALongScriptOfAnEmbeddedClient(@TempDir Path folder) throws IOException {
         SynapServer server = TestServer.start(config(folder));
         try (SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {

@@ -29,6 +29,7 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -120,6 +121,7 @@ class OutputsTest {
     }
 
     @Test
+    @Tag("slow")
     void linesWaitForACollectorThatFailsAndTheProblemIsReportedOnce() {
         ListAppender<ILoggingEvent> notices = new ListAppender<>();
         notices.start();

@@ -18,6 +18,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -226,6 +227,7 @@ class AlertRulesTest {
     }
 
     @Test
+    @Tag("slow")
     void absenceFiresAfterTheClockWasSetBack() {
         CLOCK.advance(Duration.ofHours(1));
         project.rule("'type':'absence','window_ms':20000");

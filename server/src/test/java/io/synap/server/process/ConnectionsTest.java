@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,6 +48,7 @@ class ConnectionsTest {
     }
 
     @Test
+    @Tag("slow")
     void anIdleWebSocketCostsLessThanTwelveKilobytes() throws Exception {
         try (ServerProcess server = ServerProcess.start(folder.resolve("data"), "persistence.enabled=false")) {
             close(open(server.httpPort(), 500, HANDSHAKE, HANDSHAKE_REPLY_BYTES));

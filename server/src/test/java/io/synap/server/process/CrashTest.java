@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ class CrashTest {
     }
 
     @Test
+    @Tag("slow")
     void atMostTheLastTwoSecondsAreMissingUnderEverysec() throws Exception {
         killRepeatedly(Integer.getInteger("synap.kills", 2), "everysec", 3500, TimeUnit.SECONDS.toNanos(2));
     }

@@ -332,8 +332,9 @@ class CatalogueTest {
             List<String> names = shell.run("command --list", "").lines().toList();
             Map<String, String> reached = reached();
             assertThat(names).hasSizeGreaterThan(100).containsExactlyInAnyOrderElementsOf(reached.keySet());
+            CommandLine root = shell.commands();
             List<String> missing = reached.values().stream()
-                    .filter(path -> !exists(shell.commands(), path))
+                    .filter(path -> !exists(root, path))
                     .toList();
             assertThat(missing).isEmpty();
         }
