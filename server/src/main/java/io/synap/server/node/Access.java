@@ -56,7 +56,7 @@ public final class Access extends ShardHolder {
         if (!isInUnit()) {
             readClock();
         }
-        admission.refresh();
+        admission.tick();
     }
 
     /** A buffer of at least this size, to encode an operation in; valid until the next call. */

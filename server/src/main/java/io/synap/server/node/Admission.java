@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The size of an operation is first estimated by its encoded form. If that does not fit, its shard calculates by how
  * much the state would grow: not at all if the operation would be refused, little if it replaces something.
  *
- * <p>The memory use of the node is read once a batch, and the growth of this batch is added. Other event loops may
+ * <p>The memory use of the node is read once a batch, less often far below the limit, and the growth since then is added. Other event loops may
  * write at the same time, so the limit can be exceeded by a few hundred kilobytes.
  */
 final class Admission {
@@ -40,6 +40,11 @@ final class Admission {
     /** How much a unit that has written may add beyond the limit, if nothing can be evicted for it. */
     private static final long OVERDRAFT_BYTES_MAX = 64L << 20;
 
+    /** With this much free, the memory use is read once in the interval, because that takes as long as several commands. */
+    private static final long PLENTY_BYTES = 256L << 20;
+
+    private static final long READ_INTERVAL_NANOS = 1_000_000;
+
     private static final long NOTHING = Long.MIN_VALUE;
 
     private final @Nullable Journal log;
@@ -51,6 +56,11 @@ final class Admission {
     /** As {@link #free}, for everything except keys. */
     private long familiesFree = Long.MAX_VALUE;
 
+    /** The maximum and the time at which the free memory was read. */
+    private long maxBytesRead = -1;
+
+    private long nanosRead;
+
     /** What units have overdrawn since {@link #settle}. */
     private long owed;
 
@@ -61,7 +71,19 @@ final class Admission {
         this.eviction = eviction;
     }
 
-    void refresh() {
+    /** Starts a batch. */
+    void tick() {
+        if (Math.min(free, familiesFree) < PLENTY_BYTES
+                || maxBytesRead != budget.maxBytes()
+                || room() != LogRoom.ENOUGH
+                || (maxBytesRead != 0 && System.nanoTime() - nanosRead > READ_INTERVAL_NANOS)) {
+            refresh();
+        }
+    }
+
+    private void refresh() {
+        maxBytesRead = budget.maxBytes();
+        nanosRead = System.nanoTime();
         if (room() == LogRoom.ENOUGH) {
             free = budget.freeBytes();
             familiesFree =
