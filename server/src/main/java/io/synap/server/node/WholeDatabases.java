@@ -77,12 +77,20 @@ public final class WholeDatabases {
         long shards = access.lockServed();
         try {
             List<Room> rooms = new ArrayList<>();
+            // They are no keys any more, but the size of a database counts them until they are removed.
+            List<Room> expired = new ArrayList<>();
             for (int database = first; database <= last; database++) {
                 for (Shard shard : each(shards)) {
                     rooms.addAll(keyRooms(shard, database));
+                    for (Room room : shard.streams().tables().of(database).all()) {
+                        if (room.isExpired(access.now())) {
+                            expired.add(room);
+                        }
+                    }
                 }
             }
             rooms.removeIf(room -> !access.rooms().may(Permission.CONFIGURE, room));
+            access.rooms().remove(expired, OperationType.ROOM_EXPIRED, null);
             access.rooms().remove(rooms, OperationType.ROOM_DELETE, KeyEvent.NONE);
             for (int database = last; database >= first; database--) {
                 if (node.engine().keyCount(database) > 0) {

@@ -174,7 +174,6 @@ class KeySpaceTest {
                     "APPEND s v",
                     "PERSIST s",
                     "RENAME s t")) {
-                peers.same("FLUSHALL");
                 peers.same("XADD", "s", "5-1", "f", "v");
                 peers.same("PEXPIRE", "s", "1");
                 Eventually.holds(() ->
@@ -182,6 +181,8 @@ class KeySpaceTest {
                 peers.same("KEYS", "*");
                 peers.same(next.split(" "));
                 peers.same("TTL", "s");
+                peers.same("FLUSHALL");
+                peers.same("DBSIZE");
             }
         }
     }
