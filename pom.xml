@@ -37,6 +37,7 @@
     <maven.compiler.release>25</maven.compiler.release>
     <!-- Set by the JaCoCo agent in the profile coverage; declared so that @{argLine} always resolves. -->
     <argLine/>
+    <test.heap>512m</test.heap>
     <!-- The compiler runs for seconds in most modules, so full optimization costs more than it saves: half of the CPU time. -->
     <compiler.optimization>1</compiler.optimization>
     <excludedGroups>slow</excludedGroups>
@@ -529,7 +530,7 @@
           <version>3.6.1</version>
           <configuration>
             <!-- The server runs with this collector too. -->
-            <argLine>@{argLine} -Xmx512m -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
+            <argLine>@{argLine} -Xmx${test.heap} -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>

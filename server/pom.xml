@@ -12,6 +12,8 @@
   <name>Synap server</name>
 
   <properties>
+    <!-- Thousands of tests share one JVM, with their servers, and some read replies of 32 MiB. -->
+    <test.heap>1g</test.heap>
     <!-- Here the compiler runs for minutes, and no other module needs the second core. -->
     <compiler.optimization>4</compiler.optimization>
   </properties>
