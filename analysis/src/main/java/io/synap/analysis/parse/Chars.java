@@ -119,7 +119,7 @@ public final class Chars {
         return end < 0 ? text : text.substring(0, end > 0 && text.charAt(end - 1) == '\r' ? end - 1 : end);
     }
 
-    /** Removes the sequences that set the colours of a terminal. */
+    /** Removes the sequences that set the colours of a terminal, erase its text or move its cursor. */
     static String withoutColours(String text) {
         int escape = text.indexOf(ESCAPE);
         if (escape < 0) {
@@ -129,10 +129,11 @@ public final class Chars {
         int next = 0;
         for (; escape >= 0; escape = text.indexOf(ESCAPE, escape + 1)) {
             int end = escape + 2;
-            while (end - escape <= COLOUR_CHARS_MAX && (isDigit(at(text, end)) || at(text, end) == ';')) {
+            while (end - escape <= COLOUR_CHARS_MAX && at(text, end) >= '0' && at(text, end) <= '?') {
                 end++;
             }
-            if (at(text, escape + 1) == '[' && (at(text, end) == 'm' || at(text, end) == 'K')) {
+            // tput also chooses ASCII when it resets the colours.
+            if ((at(text, escape + 1) == '[' && isLetter(at(text, end))) || text.startsWith("(B", escape + 1)) {
                 plain.append(text, next, escape);
                 next = end + 1;
             }

@@ -65,6 +65,11 @@ final class Draft {
         return isWrapped || format.equals(Entry.UNPARSED);
     }
 
+    /** Whether the runtime of a container has read the line from standard error. Only before the line itself is read. */
+    boolean isOfStandardError() {
+        return isWrapped && fields != null && "stderr".equals(fields.get("stream"));
+    }
+
     /** Only an exact time, which has a year and an offset, replaces an earlier one. */
     void time(long nanos, boolean isExact) {
         timeNanos = nanos != 0 && (timeNanos == 0 || isExact) ? nanos : timeNanos;

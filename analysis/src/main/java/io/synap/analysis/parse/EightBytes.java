@@ -20,10 +20,10 @@ public final class EightBytes {
         return hasBelow(eight ^ (ONES * wanted), 1);
     }
 
-    /** Steps over groups of eight bytes that do not have the character, and returns the index after them. */
+    /** Steps over groups of eight bytes that have neither the character nor a zero, and returns the index after them. */
     static int skipWithout(byte[] bytes, int from, int to, int wanted) {
         int next = from;
-        while (next + Long.BYTES <= to && !has(at(bytes, next), wanted)) {
+        while (next + Long.BYTES <= to && !has(at(bytes, next), wanted) && !has(at(bytes, next), 0)) {
             next += Long.BYTES;
         }
         return next;

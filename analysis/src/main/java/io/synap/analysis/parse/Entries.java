@@ -62,6 +62,10 @@ public final class Entries {
         awaitsMessage = true;
     }
 
+    boolean isAwaiting() {
+        return awaitsMessage;
+    }
+
     /** Whether a further line can belong to an entry. */
     boolean isStarted() {
         return started;
@@ -166,7 +170,7 @@ public final class Entries {
     }
 
     /** "Error: …" is an ordinary message too, so the name must say more. */
-    private static boolean isException(String line) {
+    static boolean isException(String line) {
         int end = nameEnd(line);
         return line.startsWith("Exception", end - "Exception".length())
                 || (end > "Error".length() && line.startsWith("Error", end - "Error".length()));

@@ -64,9 +64,11 @@ final class Formats {
         if (isUnknown ? columns.has(0) : startsWithDate(draft.message)) {
             key = Headers.key(columns);
             draft.isBare = key == Headers.NO_TIME;
-            if (headers.learn(key, columns)) {
+            // The class of an exception looks like that of a logger.
+            boolean isThrown = draft.isBare && Entries.isException(draft.message);
+            if (!isThrown && headers.learn(key, columns)) {
                 draft.headerKey = key;
-            } else {
+            } else if (!isThrown) {
                 readHeader(key, draft);
             }
         }

@@ -15,11 +15,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the lines of a log as people have them: compressed with gzip or not; in UTF-8, UTF-16 or Windows-1252; with CRLF;
  * with the colours of a terminal. A line ends at a line feed, or at a carriage return if the start of the log
- * has only those. Confined to one thread.
+ * has only those. Zeros at the start of a line are skipped, and a hole ends a line. Confined to one thread.
  */
 public final class LineReader {
     /** The rest of a longer line is skipped. */
     public static final int LINE_BYTES_MAX = 64 << 10;
+
+    /** So many zeros are a hole. A crash of the machine leaves one, and so does a truncation under a program that keeps its offset. */
+    public static final int HOLE_BYTES = 64;
 
     private static final Charset WINDOWS = Charset.forName("windows-1252");
     private static final char REPLACEMENT = '\uFFFD';
@@ -88,16 +91,24 @@ public final class LineReader {
     /** The next line without its end; null after the last one. */
     public @Nullable String next() throws IOException {
         long length = 0;
+        int zeros = 0;
         boolean ended = false;
         while (!ended && (position < limit || fill())) {
-            int end = lineEnd();
+            while (length == 0 && isZero(position)) {
+                position += lineFeed.length;
+            }
+            int stop = lineFeedOrZero();
+            boolean isZero = isZero(stop);
+            int end = isZero ? stop + lineFeed.length : stop;
             if (length < LINE_BYTES_MAX) {
                 keep((int) length, (int) Math.min(end - position, LINE_BYTES_MAX - length));
             }
             length += end - position;
-            ended = end < limit;
-            position = Math.min(limit, end + lineFeed.length);
+            zeros = (stop == position ? zeros : 0) + end - stop;
+            ended = isZero ? zeros == HOLE_BYTES : stop < limit;
+            position = Math.min(limit, stop + lineFeed.length);
         }
+        length -= zeros == HOLE_BYTES ? zeros : 0;
         cutLines += length > LINE_BYTES_MAX ? 1 : 0;
         return length == 0 && !ended ? null : text(line, 0, (int) Math.min(length, LINE_BYTES_MAX), charset);
     }
@@ -125,12 +136,17 @@ public final class LineReader {
         return limit > 0;
     }
 
-    private int lineEnd() {
+    private boolean isZero(int index) {
+        int last = index + lineFeed.length - 1;
+        return last < limit && buffer[index] == 0 && buffer[last] == 0;
+    }
+
+    private int lineFeedOrZero() {
         int last = lineFeed.length - 1;
         // In UTF-16 a line feed has one byte that is 0, and eight bytes are four characters.
         int from = EightBytes.skipWithout(buffer, position, limit, lineFeed[0] | lineFeed[last]);
         for (int i = from; i + last < limit; i += lineFeed.length) {
-            if (buffer[i] == lineFeed[0] && buffer[i + last] == lineFeed[last]) {
+            if ((buffer[i] == lineFeed[0] && buffer[i + last] == lineFeed[last]) || isZero(i)) {
                 return i;
             }
         }
@@ -146,9 +162,19 @@ public final class LineReader {
             return text;
         }
         byte[] again = text.getBytes(UTF_8);
-        return Arrays.equals(again, 0, again.length, line, from, from + length)
+        return isMostlyValid(text) || Arrays.equals(again, 0, again.length, line, from, from + length)
                 ? text
                 : string(line, from, length, WINDOWS);
+    }
+
+    /** A program that shortens a text can split a character of UTF-8. In Windows-1252 a valid sequence is a rare accident. */
+    private static boolean isMostlyValid(String text) {
+        int lead = 0;
+        for (int i = 0; i < text.length(); i++) {
+            char each = text.charAt(i);
+            lead += each == REPLACEMENT ? -1 : each >= 0x80 ? 1 : 0;
+        }
+        return lead >= 0;
     }
 
     /** The console replaces this method by the decoders of the browser. */
@@ -159,8 +185,11 @@ public final class LineReader {
     /** Files that were joined have a byte order mark in the middle. */
     private static String cleaned(String text) {
         int from = !text.isEmpty() && text.charAt(0) == BYTE_ORDER_MARK ? 1 : 0;
-        String plain = text.substring(from, text.endsWith("\r") ? text.length() - 1 : text.length())
-                .replace(NO_BREAK_SPACE, ' ');
-        return Chars.withoutColours(plain);
+        int end = text.length();
+        // A program on Windows that writes CRLF to a text file gives CR, CR and LF.
+        while (end > from && text.charAt(end - 1) == '\r') {
+            end--;
+        }
+        return Chars.withoutColours(text.substring(from, end).replace(NO_BREAK_SPACE, ' '));
     }
 }

@@ -5,6 +5,7 @@ import static io.synap.analysis.shipper.Texts.malformed;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Locale;
@@ -72,7 +73,9 @@ final class Payload {
             }
             return total;
         } catch (IOException damaged) {
-            throw malformed("the body cannot be decompressed: " + damaged.getMessage());
+            // An EOFException can lack a message.
+            String reason = damaged instanceof EOFException ? "it is incomplete" : damaged.getMessage();
+            throw malformed("the body cannot be decompressed: " + reason);
         }
     }
 

@@ -31,6 +31,12 @@ record Cursor(long offset, long head, long tail, boolean skipping, String encodi
         return Math.max(0, offset - CHECKED_BYTES);
     }
 
+    /** Whether only zeros are read, or nothing. Such a place does not tell one log from another. */
+    boolean isBlank() {
+        int length = (int) Math.min(offset, CHECKED_BYTES);
+        return head == tail && head == checksum(ByteBuffer.allocate(length), 0, length);
+    }
+
     /** Whether a log that starts with these bytes starts as this one. */
     boolean hasHead(ByteBuffer start) {
         int length = (int) Math.min(offset, CHECKED_BYTES);
@@ -61,9 +67,14 @@ record Cursor(long offset, long head, long tail, boolean skipping, String encodi
                 at += feed.length;
             }
             int end = at;
-            while (end < limit && (bytes[end] != feed[0] || bytes[end + feed.length - 1] != feed[feed.length - 1])) {
+            int zeros = 0;
+            while (end < limit
+                    && zeros < LineReader.HOLE_BYTES
+                    && (bytes[end] != feed[0] || bytes[end + feed.length - 1] != feed[feed.length - 1])) {
+                zeros = bytes[end] == 0 && bytes[end + feed.length - 1] == 0 ? zeros + feed.length : 0;
                 end += feed.length;
             }
+            end -= zeros == LineReader.HOLE_BYTES ? zeros : 0;
             boolean cut = end - at > LineReader.LINE_BYTES_MAX;
             if (end == limit && (at == limit || !(cut || skips || ends))) {
                 break;

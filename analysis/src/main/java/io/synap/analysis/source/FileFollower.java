@@ -22,7 +22,6 @@ import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -225,10 +224,9 @@ final class FileFollower implements Input {
         if (!isInPlace) {
             moved.add(place);
         }
-        // Every file has the bytes before the offset 0.
         var _ = isInPlace
                 || continueIn(folder.renamed(place.name(), place.key()), place, index)
-                || (place.cursor().offset() > 0
+                || (!place.cursor().isBlank()
                         && (continueIn(folder.rotated(place.name(), 0), place, index)
                                 || continueIn(named, place, index)));
     }
@@ -254,7 +252,7 @@ final class FileFollower implements Input {
                 each.changedMillis = clock.millis();
             }
             // Nothing shows that a file was copied and truncated if nothing of it was read.
-            if (!each.rotated && (rotated || each.cursor.offset() == 0)) {
+            if (!each.rotated && (rotated || each.cursor.isBlank())) {
                 moved.add(each.place());
             }
             each.rotated = rotated;
@@ -275,15 +273,20 @@ final class FileFollower implements Input {
         moved.clear();
     }
 
+    /** The start alone does not tell: all files of a program can start with the same title, or with a hole. */
     private boolean isCopy(Open file) throws IOException {
-        ByteBuffer start = file.start();
         for (Followed each : files) {
-            if (each.cursor.offset() == 0 && each.file.start().equals(start)) {
+            if (file.isStartOf(each.file) || (!each.cursor.isBlank() && file.has(each.cursor))) {
                 return true;
             }
         }
-        return Stream.concat(moved.stream(), files.stream().map(Followed::place))
-                .anyMatch(place -> place.cursor().offset() > 0 && place.cursor().hasHead(start));
+        // A copy ends before its place if lines were read between the copy and the truncation.
+        ByteBuffer start = file.start();
+        long size = file.channel().size();
+        return moved.removeIf(place -> !place.cursor().isBlank()
+                && size < place.cursor().offset()
+                && place.cursor().hasHead(start)
+                && files.stream().noneMatch(each -> each.cursor.equals(place.cursor())));
     }
 
     /**

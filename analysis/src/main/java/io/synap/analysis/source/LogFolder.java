@@ -70,6 +70,13 @@ final class LogFolder {
                     && cursor.hasTail(read(cursor.partStart(), cursor.offset()), cursor.partStart());
         }
 
+        /** Whether the other file has the first and the last bytes of this one, at the same offsets. */
+        boolean isStartOf(Open other) throws IOException {
+            long size = channel.size();
+            long from = Math.max(0, size - Cursor.CHECKED_BYTES);
+            return start().equals(other.start()) && read(from, size).equals(other.read(from, size));
+        }
+
         Cursor end() throws IOException {
             long size = channel.size();
             long base = Math.max(0, size - 2 * LineReader.LINE_BYTES_MAX) & ~1;

@@ -93,10 +93,8 @@ public final class LogText implements AutoCloseable {
         long chars = 0;
         long controls = 0;
         for (String line = lines.next(); line != null; line = lines.next()) {
-            // A crash of the machine can leave a run of zeros in a log. It counts as one.
-            String text = line.replaceAll("\0{64,}", "\0");
-            chars += text.length() + 1;
-            controls += text.chars()
+            chars += line.length() + 1;
+            controls += line.chars()
                     .filter(each -> each < ' ' && TEXT_CONTROLS.indexOf(each) < 0)
                     .count();
         }

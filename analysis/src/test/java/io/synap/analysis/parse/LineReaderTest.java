@@ -8,6 +8,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
@@ -71,6 +72,32 @@ class LineReaderTest {
     void aCarriageReturnEndsLinesOnlyWhereNoLineFeedDoes() throws IOException {
         assertThat(lines("a\u00A0b\rc\r".getBytes(UTF_8))).containsExactly("a b", "c");
         assertThat(lines("1 %\r2 %\nend".getBytes(UTF_8))).containsExactly("1 %\r2 %", "end");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"UTF-8,64", "UTF-8,200001", "UTF-16LE,32", "UTF-16BE,70000"})
+    void aHoleEndsALineAndHidesNone(Charset charset, int zeros) throws IOException {
+        String hole = "\0".repeat(zeros);
+        String text = "\uFEFFfirst\n" + hole + "second\ntorn" + hole + "one\0zero\n" + hole;
+        LineReader reader = new LineReader(new ByteArrayInputStream(text.getBytes(charset)));
+
+        assertThat(lines(reader)).containsExactly("first", "second", "torn", "one\0zero");
+        assertThat(reader.cutLines()).isZero();
+    }
+
+    @Test
+    void aSplitCharacterLeavesTheRestOfItsLineInUtf8() throws IOException {
+        byte[] line = "Größe €".getBytes(UTF_8);
+
+        assertThat(lines(Arrays.copyOf(line, line.length - 1))).containsExactly("Größe \uFFFD");
+        assertThat(lines("„groß“ für".getBytes(Charset.forName("windows-1252"))))
+                .containsExactly("„groß“ für");
+    }
+
+    @Test
+    void sequencesOfATerminalAndDoubledCarriageReturnsAreRemoved() throws IOException {
+        assertThat(lines("\033[1G\033[?25l\033[38:5:1mERROR\033(B\033[m failed\r\r\n".getBytes(UTF_8)))
+                .containsExactly("ERROR failed");
     }
 
     @Test

@@ -295,6 +295,58 @@ class StreamParserTest {
                 .containsExactly(tuple("failed", 2), tuple("long", 3), tuple("split", 2), tuple("", 1));
     }
 
+    private static List<String> ofContainer(String... lines) {
+        return Stream.of(lines).map(line -> "2026-03-01T10:00:00Z " + line).toList();
+    }
+
+    @Test
+    void anExceptionWithoutALineAboveItIsAnErrorAndNoLogger() {
+        assertThat(parse("java.lang.IllegalStateException: pool is closed", "\tat Shop.main"))
+                .extracting(Entry::message, Entry::level, Entry::logger)
+                .containsExactly(tuple("java.lang.IllegalStateException: pool is closed", Level.ERROR, ""));
+    }
+
+    @Test
+    void aSplitLineIsReadAsAWhole() {
+        List<String> parts = ofContainer(
+                "stdout P {\"data\":\"x", "stdout P y\",\"level\":\"err", "stdout F or\",\"msg\":\"paid\"}");
+
+        assertThat(parse(new StreamParser(""), parts))
+                .extracting(
+                        Entry::message, Entry::level, entry -> entry.fields().get("data"), Entry::lines)
+                .containsExactly(tuple("paid", Level.ERROR, "xy", 3));
+    }
+
+    @Test
+    void linesOfStandardOutputAndStandardErrorAreNeverJoined() {
+        List<String> lines = ofContainer(
+                "stdout P WARN first half",
+                "stderr F ERROR failed",
+                "stdout F second half",
+                "stdout F INFO served",
+                "stderr F \tat Shop.pay",
+                "stderr F \tat Shop.main");
+
+        assertThat(parse(new StreamParser(""), lines))
+                .extracting(entry -> entry.fields().get("stream"), Entry::level, Entry::lines, Entry::continuation)
+                .containsExactly(
+                        tuple("stdout", Level.WARN, 1, false),
+                        tuple("stderr", Level.ERROR, 1, false),
+                        tuple("stdout", Level.WARN, 1, true),
+                        tuple("stdout", Level.INFO, 1, false),
+                        tuple("stderr", Level.ERROR, 2, true));
+    }
+
+    @Test
+    void aSplitLineOfStandardErrorContinuesAfterARestart() {
+        StreamParser before = new StreamParser("");
+        parse(before, ofContainer("stderr P first half"));
+
+        assertThat(parse(new StreamParser(before.save()), ofContainer("stdout F other", "stderr F second half")))
+                .extracting(Entry::continuation)
+                .containsExactly(false, true);
+    }
+
     @Test
     void detailsOfPostgresqlAreFieldsOfTheirError() {
         String start = "2026-03-01 10:00:00.120 UTC [881] ";

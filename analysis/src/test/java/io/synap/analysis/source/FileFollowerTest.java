@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class FileFollowerTest {
@@ -145,6 +146,72 @@ class FileFollowerTest {
     }
 
     @Test
+    void aHoleEndsALineAndHidesNone() throws IOException {
+        append("app.log", "torn" + "\0".repeat(70_000) + "after the crash\n");
+        follow();
+
+        assertThat(project.texts).containsExactly("torn", "after the crash");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void copiesThatAllStartWithAHoleAreToldApart(boolean readsTheEmptyFile) throws IOException {
+        append("app.log", "\0".repeat(1000) + "one\n");
+        follow();
+        rotate(true);
+        if (readsTheEmptyFile) {
+            follow();
+        }
+        append("app.log", "\0".repeat(1004) + "two\n");
+        rotate(true);
+        append("app.log", "\0".repeat(1008) + "three\n");
+        follow();
+
+        assertThat(project.texts).containsExactly("one", "two", "three");
+    }
+
+    @Test
+    void aTruncationIsNoticedWhenOnlyAHoleWasRead() throws IOException {
+        append("app.log", "\0".repeat(1000) + "on");
+        follow();
+        append("app.log", "e\n");
+        rotate(true);
+        append("app.log", "\0".repeat(1004) + "two\n");
+        follow();
+
+        assertThat(project.texts).containsExactly("one", "two");
+    }
+
+    @Test
+    void aCopyIsNotReadAgainWhenLinesWereReadBeforeTheTruncation() throws IOException {
+        append("app.log", "\0".repeat(1000) + "one\n");
+        follow();
+        append("app.log.1", Files.readAllBytes(folder.resolve("app.log")));
+        append("app.log", "two\n");
+        follow();
+        Files.writeString(folder.resolve("app.log"), "\0".repeat(1008) + "three\n");
+        follow();
+
+        assertThat(project.texts).containsExactly("one", "two", "three");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void rotatedFilesWithTheSameLongTitleAreToldApart(boolean byCopy) throws IOException {
+        String title = "=".repeat(Cursor.CHECKED_BYTES);
+        append("app.log", title + "\nthe longest\n");
+        follow();
+        stop();
+        for (String each : List.of("short", "last")) {
+            rotate(byCopy);
+            append("app.log", title + "\n" + each + "\n");
+        }
+        follow();
+
+        assertThat(project.texts).containsExactly(title, "the longest", title, "short", title, "last");
+    }
+
+    @Test
     void aFileThatIsOverwrittenWithMoreTextIsReadFromItsStart() throws IOException {
         append("app.log", "one\n");
         follow();
@@ -158,11 +225,13 @@ class FileFollowerTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void noLineIsLostOrRepeatedThroughRotationsRestartsAndFailedCommits(boolean byCopy) throws IOException {
+    @CsvSource({"false,false", "true,false", "true,true"})
+    void noLineIsLostOrRepeatedThroughRotationsRestartsAndFailedCommits(boolean byCopy, boolean keepsOffset)
+            throws IOException {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
         List<String> written = new ArrayList<>();
+        int offset = 0;
         append("app.log", "");
         follow();
         for (int i = 0; i < 150; i++) {
@@ -177,7 +246,10 @@ class FileFollowerTest {
                 case 4, 5, 6 -> followUnlessItFails();
                 default -> {
                     written.add("line " + i);
-                    append("app.log", written.getLast() + " ".repeat(random.nextInt(300)) + "\n");
+                    String line = written.getLast() + " ".repeat(random.nextInt(300)) + "\n";
+                    int hole = keepsOffset && Files.size(folder.resolve("app.log")) == 0 ? offset : 0;
+                    append("app.log", "\0".repeat(hole) + line);
+                    offset += line.length();
                 }
             }
         }

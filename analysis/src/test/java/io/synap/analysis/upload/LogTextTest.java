@@ -55,7 +55,7 @@ class LogTextTest {
     void zerosOfARotationOrACrashDoNotMakeALogBinary() throws IOException {
         assertThat(lines(("\0".repeat(20_001) + "first\n").getBytes(UTF_8))).containsExactly("first");
         assertThat(lines(("first\n" + "\0".repeat(3000) + "second\n").getBytes(UTF_8)))
-                .hasSize(2);
+                .containsExactly("first", "second");
     }
 
     @Test

@@ -40,6 +40,9 @@ final class SystemRoutes {
             all.add(route);
             all.add(route.at(PREFIX + route.template()));
         }
+        all.add(Route.get("/ready", this::ready)
+                .command("server.health", "The same as /health/ready, at the path where clients of Loki ask.")
+                .answers("status:string reason?:string"));
         all.add(Route.put(PREFIX + "/config/{name}").taking(Route.Body.JSON).command("config.set"));
         all.add(ProfileRoute.route());
         all.add(Route.get(PREFIX + "/slowlog").command("slowlog.list"));

@@ -61,7 +61,7 @@ public final class HttpMetrics implements MetricSource {
     /** Requests that the server could not take or confirm. A health check that reports this is no further failure. */
     long unavailable() {
         return routes.entrySet().stream()
-                .filter(each -> !each.getKey().path().endsWith("/health/ready"))
+                .filter(each -> !each.getKey().path().endsWith("/ready"))
                 .mapToLong(each -> each.getValue().count(503) + each.getValue().count(504))
                 .sum();
     }

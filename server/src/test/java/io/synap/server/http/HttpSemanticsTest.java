@@ -343,6 +343,7 @@ final class HttpSemanticsTest {
         assertThat(server.ask("GET /api/v1/health/ready", "")).isEqualTo("200 {'status':'ready'}");
         server.admin.readiness = new Admin.Readiness(false, "loading");
         assertThat(server.ask("GET /health/ready", "")).isEqualTo("503 {'status':'not ready','reason':'loading'}");
+        assertThat(server.ask("GET /ready", "")).startsWith("503");
         server.admin.readiness = Admin.Readiness.READY;
         assertThat(server.ask("GET /info?section=server", ""))
                 .startsWith("200 {'server':{")

@@ -10,6 +10,7 @@ import io.synap.server.logs.LogServer.Answer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
@@ -154,6 +155,28 @@ class ShipperRefusalsTest {
                     .hasValueSatisfying(limited ->
                             assertThat(limited.header("Content-Type")).startsWith("text/plain"));
         }
+    }
+
+    @Test
+    void gzipThatEndsEarlyGets400WithTheReasonAndStoresNothing() throws IOException {
+        String project = server.newProject();
+        byte[] whole = gzip(LINE);
+
+        // It ends in its header, its data and its trailer.
+        for (int length : List.of(4, 14, whole.length - 6)) {
+            assertThat(server.send("POST", path(project) + "/logs", Arrays.copyOf(whole, length), ADMIN)
+                            .toString())
+                    .startsWith("400")
+                    .contains("cannot be decompressed: it is incomplete");
+        }
+        assertThat(batches(project)).isZero();
+    }
+
+    @Test
+    void shippersFindLokisHealthCheck() throws IOException {
+        assertThat(server.send("GET", "/ready", new byte[0]).toString())
+                .startsWith("200")
+                .contains("ready");
     }
 
     @Test
