@@ -40,6 +40,10 @@ import picocli.CommandLine.TypeConversionException;
 final class SoakCommand implements Callable<Integer> {
     private static final Duration LENGTH = Duration.ofMinutes(10);
     private static final Duration QUICK_LENGTH = Duration.ofSeconds(30);
+    private static final Duration NIGHT_LENGTH = Duration.ofHours(1);
+    private static final Duration NIGHT_KILL_EVERY = Duration.ofMinutes(4);
+    private static final int RATE = 400;
+    private static final int NIGHT_RATE = 160;
     private static final Duration LENGTH_MIN = Duration.ofSeconds(5);
     private static final Duration KILL_EVERY_MIN = Duration.ofSeconds(20);
     private static final long WARM_UP_SECONDS_MIN = 60;
@@ -55,21 +59,26 @@ final class SoakCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Option(
+            names = "--night",
+            description = "Add jobs, a schedule, records of requests, and incidents with alerts. The defaults are then"
+                    + " --for 1h --nodes 3 --rate 160 --kill-every 4m.")
+    private boolean night;
+
+    @Option(
             names = "--for",
             paramLabel = "TIME",
             converter = Time.class,
             description = "How long the load runs, such as 90s, 10m or 1h (default: 10m, quick: 30s).")
     private @Nullable Duration length;
 
-    @Option(names = "--nodes", defaultValue = "1", description = "1 for a single server (default), 3 for a cluster.")
-    private int nodes;
+    @Option(names = "--nodes", description = "1 for a single server (default), 3 for a cluster.")
+    private @Nullable Integer nodes;
 
     @Option(
             names = "--rate",
-            defaultValue = "400",
             description = "Steps a second, of all families together; a step is a write and the check of an earlier"
-                    + " one (default: ${DEFAULT-VALUE}).")
-    private int rate;
+                    + " one (default: 400).")
+    private @Nullable Integer rate;
 
     @Option(
             names = "--kill-every",
@@ -125,10 +134,13 @@ final class SoakCommand implements Callable<Integer> {
     }
 
     private Plan plan() {
-        Duration time = Objects.requireNonNullElse(length, common.quick() ? QUICK_LENGTH : LENGTH);
+        Duration time =
+                Objects.requireNonNullElse(length, common.quick() ? QUICK_LENGTH : night ? NIGHT_LENGTH : LENGTH);
+        int servers = Objects.requireNonNullElse(nodes, night ? 3 : 1);
+        int steps = Objects.requireNonNullElse(rate, night ? NIGHT_RATE : RATE);
         require(time.compareTo(LENGTH_MIN) >= 0, "--for must be at least " + LENGTH_MIN.toSeconds() + "s");
-        require(nodes == 1 || nodes == 3, "--nodes must be 1 or 3");
-        require(rate >= RATE_MIN && rate <= RATE_MAX, "--rate must be from " + RATE_MIN + " to " + RATE_MAX);
+        require(servers == 1 || servers == 3, "--nodes must be 1 or 3");
+        require(steps >= RATE_MIN && steps <= RATE_MAX, "--rate must be from " + RATE_MIN + " to " + RATE_MAX);
         require(
                 killEvery == null || killEvery.isZero() || killEvery.compareTo(KILL_EVERY_MIN) >= 0,
                 "--kill-every must be 0s or at least " + KILL_EVERY_MIN.toSeconds() + "s");
@@ -140,15 +152,18 @@ final class SoakCommand implements Callable<Integer> {
         String fsync = settings.stream()
                 .filter(setting -> setting.startsWith(FSYNC))
                 .reduce(FSYNC + "always", (_, later) -> later);
+        boolean syncs = servers > 1 || fsync.equals(FSYNC + "always");
+        require(syncs || !night, "--night on a single server needs " + FSYNC + "always");
         return new Plan(
                 time,
                 Objects.requireNonNullElse(
                         warmUp,
                         Duration.ofSeconds(Math.clamp(time.toSeconds() / 4, WARM_UP_SECONDS_MIN, WARM_UP_SECONDS_MAX))),
-                nodes,
-                rate,
-                Optional.ofNullable(killEvery),
-                nodes > 1 || fsync.equals(FSYNC + "always"),
+                servers,
+                steps,
+                Optional.ofNullable(killEvery == null && night ? NIGHT_KILL_EVERY : killEvery),
+                syncs,
+                night,
                 seed);
     }
 

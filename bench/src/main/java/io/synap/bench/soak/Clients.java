@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
 
 /** All clients of a run. Confined to the measuring thread; each lane has a thread of its own. */
 final class Clients implements AutoCloseable {
@@ -29,6 +30,7 @@ final class Clients implements AutoCloseable {
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final SlowSubscribers slow;
+    private @Nullable Night night;
 
     Clients(Run run) {
         this.run = run;
@@ -36,10 +38,15 @@ final class Clients implements AutoCloseable {
     }
 
     /** Creates queues, rooms and projects, and starts the load. */
-    void start(Children children) {
+    void start(Children children) throws IOException {
         int sets = Math.ceilDiv(run.plan().stepsPerSecond(), SET_STEPS_PER_SECOND_MAX);
         for (int set = 0; set < sets; set++) {
             addSet(set, run.plan().stepsPerSecond() / 100.0 / sets);
+        }
+        if (run.plan().night()) {
+            SynapClient writer = connect(2);
+            night = new Night(run, writer);
+            lanes.addAll(night.lanes(new Consumers(run, writer, connect(0)), http));
         }
         lanes.add(new Lane("slow subscribers", SlowSubscribers.STEPS_PER_SECOND, false, slow));
         Load killed = new KilledClient(run, children, "queue-0", "group-0");
@@ -95,6 +102,9 @@ final class Clients implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         connections.forEach(SynapClient::close);
+        if (night != null) {
+            night.close();
+        }
         http.shutdownNow();
         slow.close();
         for (Stores.Resp resp : respConnections) {

@@ -10,6 +10,7 @@ import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.queue.BlockingDeadLetters;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.DeadLetterFilter;
+import io.synap.client.queue.Delivery;
 import io.synap.client.queue.PublishOptions;
 import io.synap.client.queue.QueueSettings;
 import io.synap.client.queue.StoredMessage;
@@ -18,6 +19,7 @@ import io.synap.client.room.From;
 import io.synap.client.room.RoomItem;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.room.SharedGroupSettings;
+import io.synap.client.work.Handler;
 import io.synap.client.work.WorkerListener;
 import java.io.IOException;
 import java.time.Duration;
@@ -64,20 +66,12 @@ final class Consumers {
         BlockingQueues<String> queues = publisher.queues().blocking();
         queues.create(name, QueueSettings.none().maxDeliveries(DELIVERIES_MAX).backoff(BACKOFF, DELAY));
         Ledger ledger = run.ledger(name);
-        watch(
-                name,
-                consumer.queues()
-                        .worker(name)
-                        .concurrency(4)
-                        .lease(LEASE)
-                        .listener(SILENT)
-                        .handle(delivery -> {
-                            if (Ledger.number(delivery.payload()) % DEAD_EVERY == 0) {
-                                throw new IllegalStateException("planned dead letter");
-                            }
-                            handle(ledger, delivery.payload(), delivery.deliveryCount());
-                        })
-                        .ended());
+        work(name, delivery -> {
+            if (Ledger.number(delivery.payload()) % DEAD_EVERY == 0) {
+                throw new IllegalStateException("planned dead letter");
+            }
+            handle(ledger, delivery.payload(), delivery.deliveryCount());
+        });
         Delivered messages = new Delivered(
                 ledger,
                 (_, value) -> queues.publish(name, value, PublishOptions.none().delay(DELAY)));
@@ -95,6 +89,18 @@ final class Consumers {
                 messages.finish(() -> collect(queues.deadLetters(), name, ledger));
             }
         };
+    }
+
+    void work(String queue, Handler.OfOne<Delivery<String>> handler) {
+        watch(
+                queue,
+                consumer.queues()
+                        .worker(queue)
+                        .concurrency(4)
+                        .lease(LEASE)
+                        .listener(SILENT)
+                        .handle(handler)
+                        .ended());
     }
 
     private static void collect(BlockingDeadLetters<String> letters, String queue, Ledger ledger) {
@@ -134,7 +140,7 @@ final class Consumers {
         return new Delivered(ledger, (_, value) -> rooms.publish(name, value));
     }
 
-    private static void handle(Ledger ledger, String value, int delivery) throws InterruptedException {
+    static void handle(Ledger ledger, String value, int delivery) throws InterruptedException {
         long number = Ledger.number(value);
         if (number % RETRIED_EVERY == 0 && delivery == 1) {
             throw new IllegalStateException("planned retry");

@@ -2,11 +2,12 @@ package io.synap.bench.soak;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 
 /** A load whose writes a consumer must receive, and report to the ledger. Confined to the thread of its lane. */
 record Delivered(Ledger ledger, Ledger.Write write) implements Load {
     /** Longer than a restart, and than all leases and retries of a message. */
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    static final Duration PATIENCE = Duration.ofSeconds(90);
 
     /** How far the consumer must be past a write, so that its retries have had time also after an outage. */
     private static final int LATER_WRITES = 500;
@@ -27,11 +28,18 @@ record Delivered(Ledger ledger, Ledger.Write write) implements Load {
     /** Waits for the last writes. One more shows that the consumer has passed them. */
     void finish(Runnable meanwhile) throws IOException, InterruptedException {
         ledger.write(write);
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (ledger.open().stream().anyMatch(ledger::expects) && System.nanoTime() - deadline < 0) {
-            Thread.sleep(PAUSE);
+        await(() -> {
             meanwhile.run();
-        }
+            return ledger.open().stream().noneMatch(ledger::expects);
+        });
         ledger.end();
+    }
+
+    /** Returns when the condition holds, or the patience is over. */
+    static void await(BooleanSupplier condition) throws InterruptedException {
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        while (!condition.getAsBoolean() && System.nanoTime() - deadline < 0) {
+            Thread.sleep(PAUSE);
+        }
     }
 }

@@ -21,6 +21,12 @@ final class Findings {
         EXCUSED,
         /** A step that failed because of a kill. */
         INTERRUPTED,
+        /** A tick of the schedule that has run. */
+        TICK,
+        /** A record of a request that the window of its minute has counted. */
+        REQUEST,
+        /** An incident whose alert has fired and ended. */
+        INCIDENT,
         CLIENT_KILL,
         SERVER_KILL,
         LOST,
@@ -39,8 +45,12 @@ final class Findings {
         this.progress = progress;
     }
 
-    synchronized void add(Kind kind) {
-        counts.merge(kind, 1L, Long::sum);
+    void add(Kind kind) {
+        add(kind, 1);
+    }
+
+    synchronized void add(Kind kind, long count) {
+        counts.merge(kind, count, Long::sum);
     }
 
     synchronized void fault(Kind kind, String text) {

@@ -11,6 +11,7 @@ import java.util.Optional;
  * @param stepsPerSecond of all families together; a step is a write and the check of an earlier one
  * @param killEvery zero for no kills; empty for kills in the last quarter only
  * @param syncsWrites whether a kill may lose nothing; otherwise it may lose the writes of the last second
+ * @param night whether the load also has jobs, a schedule, records of requests and incidents
  */
 public record Plan(
         Duration length,
@@ -19,6 +20,7 @@ public record Plan(
         int stepsPerSecond,
         Optional<Duration> killEvery,
         boolean syncsWrites,
+        boolean night,
         long seed) {
     private static final int SAMPLES = 60;
     private static final long SAMPLE_MILLIS_MIN = 3_000;

@@ -22,6 +22,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** One soak run: it starts the servers and the clients, samples, kills, and judges. Confined to the measuring thread. */
 public final class Soak {
@@ -62,7 +63,9 @@ public final class Soak {
         LaunchOptions options = LaunchOptions.of(
                         plan.nodes() == 1 ? Persistence.ALWAYS : Persistence.EVERYSEC,
                         children.temporaryFolder("synap-soak-"))
-                .withSettings(SETTINGS);
+                .withSettings(
+                        Stream.concat(Stream.of(SETTINGS), plan.night() ? Night.SETTINGS.stream() : Stream.empty())
+                                .toArray(String[]::new));
         List<SynapNode> nodes = source.nodes(options, "n", plan.nodes());
         Run run = new Run(plan, nodes, new Outages(), new Findings(progress), new Latencies());
         Soak soak = new Soak(run, children, progress);

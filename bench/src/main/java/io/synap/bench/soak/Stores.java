@@ -65,7 +65,7 @@ final class Stores {
                 .timeout(Run.DEADLINE);
     }
 
-    private static String send(HttpClient http, HttpRequest.Builder request, boolean mayBeMissing)
+    static String send(HttpClient http, HttpRequest.Builder request, boolean mayBeMissing)
             throws IOException, InterruptedException {
         HttpResponse<String> response = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
         if (response.statusCode() / 100 != 2 && !(mayBeMissing && response.statusCode() == 404)) {

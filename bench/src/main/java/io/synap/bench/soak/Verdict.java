@@ -42,6 +42,11 @@ record Verdict(Run run, Watch watch, Function<String, List<String>> grownClasses
                 count(Kind.LOST, "acknowledged and lost", "writes", Better.LOWER),
                 count(Kind.SERVER_KILL, "servers killed", "kills", Better.HIGHER),
                 count(Kind.CLIENT_KILL, "clients killed", "kills", Better.HIGHER)));
+        if (run.plan().night()) {
+            figures.add(count(Kind.TICK, "ticks that have run", "ticks", Better.HIGHER));
+            figures.add(count(Kind.REQUEST, "requests that add up", "records", Better.HIGHER));
+            figures.add(count(Kind.INCIDENT, "incidents with one alert", "incidents", Better.HIGHER));
+        }
         run.latencies().byFamily().entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
                 .forEach(family -> figures.add(figure(

@@ -83,7 +83,7 @@ class DriftTest {
             Optional<String> process = Optional.of(i < SAMPLES ? "first" : "second");
             watch.add(new Watch.Sample(i, "n0", process, Map.of(Gauge.HEAP, i < SAMPLES ? 30.0 + i : 30)));
         }
-        Plan plan = new Plan(Duration.ofHours(1), Duration.ZERO, 1, 100, Optional.empty(), true, 1);
+        Plan plan = new Plan(Duration.ofHours(1), Duration.ZERO, 1, 100, Optional.empty(), true, false, 1);
         Run run = new Run(plan, List.of(), new Outages(), new Findings(_ -> {}), new Latencies());
 
         List<RowResult> rows = new Verdict(run, watch, stretch -> List.of("Leaked in " + stretch)).rows();

@@ -116,6 +116,6 @@ class LedgerTest {
     }
 
     private static Plan plan(Optional<Duration> killEvery) {
-        return new Plan(Duration.ofMinutes(10), Duration.ZERO, 1, 100, killEvery, true, 1);
+        return new Plan(Duration.ofMinutes(10), Duration.ZERO, 1, 100, killEvery, true, false, 1);
     }
 }
