@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 
 /** What the clients of a run have counted, and the first faults of each kind in words. Thread-safe. */
 final class Findings {
-    private static final int TEXTS_MAX = 5;
+    private static final int TEXTS_MAX = 20;
 
     /** What is counted. */
     enum Kind {

@@ -165,7 +165,13 @@ public final class LeaderRoute {
                 .setPort(port)
                 .setSsl(secure != null)
                 .setSslOptions(secure);
-        open(present.connect(address), use, NetSocket::close, again);
+        // Without a handler, Vert.x logs the reset by a killed leader as an error.
+        Future<NetSocket> opening = present.connect(address)
+                .map(socket -> socket.exceptionHandler(broken -> {
+                    LOG.debug("a connection to the leader has failed", broken);
+                    var _ = socket.close();
+                }));
+        open(opening, use, NetSocket::close, again);
     }
 
     /** Uses what opens in time. What opens too late is ended. */
