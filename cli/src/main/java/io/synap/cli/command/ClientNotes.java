@@ -28,8 +28,8 @@ final class ClientNotes extends Handler {
     @Override
     public void publish(LogRecord line) {
         String text = new SimpleFormatter().formatMessage(line);
-        // The error of the command has this reason.
-        if (!text.startsWith("cannot connect")) {
+        // The error of the command has these reasons. After a change of its rights, a client logs in again or fails.
+        if (!text.startsWith("cannot connect") && !text.contains("closed by the server: 4401")) {
             err.println("note: " + text + (line.getThrown() == null ? "" : ": " + line.getThrown()));
         }
     }

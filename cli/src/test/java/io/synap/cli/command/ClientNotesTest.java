@@ -12,11 +12,14 @@ import org.junit.jupiter.api.Test;
 
 final class ClientNotesTest {
     @Test
-    void aLostConnectionIsOneLineAndARefusedOneNone() {
+    void aLostConnectionIsOneLineAndARefusedOneOrAChangeOfRightsNone() {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         ClientNotes notes = new ClientNotes(new PrintStream(printed, true, StandardCharsets.UTF_8));
 
-        for (String what : List.of("cannot connect to ws://db1", "connection to ws://db1 lost")) {
+        for (String what : List.of(
+                "cannot connect to ws://db1",
+                "connection to ws://db1 lost",
+                "connection to ws://db1 lost: closed by the server: 4401")) {
             LogRecord line = new LogRecord(Level.WARNING, "{0}; the client keeps trying");
             line.setParameters(new Object[] {what});
             notes.publish(line);
