@@ -68,7 +68,7 @@ const HOOK_REFUSED = 4430;
 
 const NO_WEBSOCKET =
   'this runtime has no WebSocket; use Node.js 22, start Node.js 20 with --experimental-websocket, ' +
-  "set the option WebSocket, or use transport: 'http'";
+  "or set the option WebSocket. Without workers and subscriptions, transport: 'http' is enough";
 
 /** One WebSocket at a time: connects, logs in, tests a silent connection, and reconnects. */
 export class Link implements Channel {

@@ -55,7 +55,8 @@ const GEO =
 const SECRET =
   /passw|passphrase|token|secret|cookie|credential|session|(^|[-_])auth|(key|pass|pwd|sig|signature|jwt|otp|assertion)$/;
 const ID = /^[!-~]{1,128}$/;
-const TRACEPARENT = /^(?!ff)[\da-f]{2}-(?!0{32})([\da-f]{32})-(?!0{16})([\da-f]{16})-[\da-f]{2}/;
+/** By W3C Trace Context: only versions after 00 can have further fields, and an id of zeros is no id. */
+const TRACEPARENT = /^(?!ff|00.{54})[\da-f]{2}-(?!0{32})([\da-f]{32})-(?!0{16})([\da-f]{16})-[\da-f]{2}(?:-|$)/;
 
 export function checkCapture({ sampleRate = 0, bodyBytesMax = 1 }: CaptureOptions = {}): void {
   if (!(sampleRate >= 0 && sampleRate <= 1)) throw invalid(`sampleRate must be from 0 to 1, not ${sampleRate}`);

@@ -118,6 +118,16 @@ describe.each(Object.entries(FRAMEWORKS))('%s', (framework, application) => {
     expect([await next(), await next(), await next()][2]).toMatchObject({ id: own, correlation_id: own });
   });
 
+  test('only a later version of traceparent can have further fields', async () => {
+    const { ask } = await start();
+    const idOf = (traceparent: string) => ask('/users/1', { headers: { traceparent } });
+    const rest = traceparent.slice(2);
+    for (const valid of [`cc${rest}`, `cc${rest}-more`]) expect(await idOf(valid), valid).toBe(TRACE);
+    for (const wrong of [`00${rest}-more`, `00${rest}1`, `cc${rest}.more`, `ff${rest}`]) {
+      expect(await idOf(wrong), wrong).not.toBe(TRACE);
+    }
+  });
+
   test.skipIf(framework === 'a fetch handler')('endpoints are templates, also after an error', async () => {
     const { ask, next } = await start();
     for (const [path, status, endpoint] of [
