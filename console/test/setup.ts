@@ -18,12 +18,13 @@ export default async function setup(project: TestProject): Promise<() => Promise
     .find(existsSync);
   if (!executablePath) throw new Error('chromium is not on the PATH');
   const args = ['--disable-gpu', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1'];
-  const server = await startServer({
-    args: ['--set', 'logs.webhook_hosts=127.0.0.1', '--set', 'replay.allowed_hosts=127.0.0.1'],
-  });
+  const settings = ['--set', 'logs.webhook_hosts=127.0.0.1', '--set', 'replay.allowed_hosts=127.0.0.1'];
+  // The recipe of the outage starts its own servers.
+  const server = process.env.OUTAGE_FOLDER ? undefined : await startServer({ args: settings });
+  const { url = 'http://127.0.0.1', respPort = 0 } = server ?? {};
   const browser = await chromium.launchServer({ executablePath, args, host: '127.0.0.1' });
-  project.provide('shared', { url: server.url, respPort: server.respPort, browser: browser.wsEndpoint() });
+  project.provide('shared', { url, respPort, browser: browser.wsEndpoint() });
   return async () => {
-    await Promise.all([browser.close(), server.stop()]);
+    await Promise.all([browser.close(), server?.stop()]);
   };
 }

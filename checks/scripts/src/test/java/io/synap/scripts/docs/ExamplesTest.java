@@ -37,8 +37,10 @@ import org.junit.jupiter.api.TestInstance;
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ExamplesTest {
+    /** The recipe of the outage needs the package, so {@code packages/test outage} runs it. */
     private static final Pattern RUN =
-            Pattern.compile("docs/(recipes/|moving-from-|client-typescript|client-python).*");
+            Pattern.compile("docs/(recipes/(?!outage)|moving-from-|client-typescript|client-python).*");
+
     private static final Pattern PROGRAM = Pattern.compile("\\b(node|python3|curl|redis-cli|logger)(?= )");
     private static final int SYSLOG_PORT = 5140;
     private static final int REDIS_PORT = 6379;
