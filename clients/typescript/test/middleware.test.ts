@@ -119,8 +119,11 @@ describe.each(Object.entries(FRAMEWORKS))('%s', (framework, application) => {
   });
 
   test('only a later version of traceparent can have further fields', async () => {
-    const { ask } = await start();
-    const idOf = (traceparent: string) => ask('/users/1', { headers: { traceparent } });
+    const { ask, next } = await start();
+    const idOf = async (traceparent: string) => {
+      await ask('/users/1', { headers: { traceparent } });
+      return (await next())?.correlation_id;
+    };
     const rest = traceparent.slice(2);
     for (const valid of [`cc${rest}`, `cc${rest}-more`]) expect(await idOf(valid), valid).toBe(TRACE);
     for (const wrong of [`00${rest}-more`, `00${rest}1`, `cc${rest}.more`, `ff${rest}`]) {
