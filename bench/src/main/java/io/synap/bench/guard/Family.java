@@ -24,7 +24,7 @@ record Family(String name, Setup setup, Load.Opener load, int patience, List<Riv
     private static final Rival REDIS_KEYS = redis(Loads.keys(SET_PERCENT));
 
     static final List<Family> ALL = List.of(
-            inMemory("kv", Loads.keys(SET_PERCENT), REDIS_KEYS),
+            inMemory("kv", Loads.keys(SET_PERCENT), redis(Loads.keys(SET_PERCENT))),
             inMemory("queue", Loads.queue(new SynapQueueClient()), redis(Loads.queue(new RedisListClient()))),
             inMemory("stream", Loads::stream, redis(Loads::stream)),
             inMemory(
@@ -42,6 +42,15 @@ record Family(String name, Setup setup, Load.Opener load, int patience, List<Riv
                     Loads.writes(KeyClient.resp()),
                     3,
                     List.of(redis(Loads.writes(KeyClient.resp())), new Rival("etcd", Loads.writes(KeyClient.etcd())))));
+
+    /** A busy machine slows different loads by different factors, so their ratio counts less than that of equal loads. */
+    Verdict.Rules rules(Verdict.Rules ofSuite) {
+        if (!rivals.contains(REDIS_KEYS)) {
+            return ofSuite;
+        }
+        Severity driftMax = ofSuite.driftMax().compareTo(Severity.WARNING) > 0 ? Severity.WARNING : Severity.FINE;
+        return new Verdict.Rules(ofSuite.runsMax(), ofSuite.slowdownMax(), driftMax);
+    }
 
     private static Family inMemory(String name, Load.Opener load, Rival... rivals) {
         return new Family(name, Setup.MEMORY, load, 1, List.of(rivals));

@@ -135,7 +135,8 @@ public final class GuardCommand implements Callable<Integer> {
             List<Verdict> verdicts = measure(
                     new Trial(plan, workFolder, progress()),
                     families,
-                    name -> new Verdict(name, List.of(), baseline.ratios(name, versions), rules));
+                    each -> new Verdict(
+                            each.name(), List.of(), baseline.ratios(each.name(), versions), each.rules(rules)));
             if (update) {
                 baseline.update(verdicts, machine, versions);
             } else {
@@ -247,10 +248,9 @@ public final class GuardCommand implements Callable<Integer> {
         }
     }
 
-    private List<Verdict> measure(Trial trial, List<Family> families, Function<String, Verdict> empty)
+    private List<Verdict> measure(Trial trial, List<Family> families, Function<Family, Verdict> empty)
             throws InterruptedException {
-        List<Verdict> verdicts =
-                new ArrayList<>(families.stream().map(Family::name).map(empty).toList());
+        List<Verdict> verdicts = new ArrayList<>(families.stream().map(empty).toList());
         for (int run = 1; run <= runs; run++) {
             List<String> open = verdicts.stream()
                     .filter(each -> update || each.isOpen())

@@ -27,6 +27,19 @@ class VerdictTest {
     }
 
     @Test
+    void driftFromAnotherLoadOfRedisOnlyWarnsInTheFullSuite() {
+        Verdict.Rules brief = new Verdict.Rules(3, Severity.CRITICAL, Severity.WARNING);
+        Verdict.Rules full = new Verdict.Rules(3, Severity.CRITICAL, Severity.CRITICAL);
+
+        for (Family family : Family.ALL) {
+            boolean isAnother = List.of("http", "ws", "logs").contains(family.name());
+            assertThat(family.rules(brief))
+                    .isEqualTo(isAnother ? new Verdict.Rules(3, Severity.CRITICAL, Severity.FINE) : brief);
+            assertThat(family.rules(full)).isEqualTo(isAnother ? brief : full);
+        }
+    }
+
+    @Test
     void twoOfThreeRunsDecide() {
         assertThat(afterCpu(1.9).isOpen()).isTrue();
         assertThat(afterCpu(1.9, 1.0).isOpen()).isTrue();
