@@ -12,7 +12,7 @@ import picocli.CommandLine;
 class CommandsTest {
     @Test
     void wrongOptionsAreRefusedBeforeAnythingIsMeasured(@TempDir Path folder) {
-        assertThat(refusal("--suite", "kv,quue")).contains("unknown suite quue; the suites are [kv, queue,");
+        assertThat(refusal("--suite", "kv,quue")).contains("unknown suite quue; the suites are [kv, size,");
         assertThat(refusal("--suite", "kv", "--rows", "p3")).contains("unknown row p3");
         assertThat(refusal("kv", "--peers", "reddis")).contains("unknown peer reddis");
         assertThat(refusal("kv", "--rounds", "0")).contains("--rounds must be at least 1");
@@ -28,6 +28,12 @@ class CommandsTest {
         assertThat(BenchMain.commandLine().setErr(new PrintWriter(errors)).execute(arguments))
                 .isEqualTo(CommandLine.ExitCode.USAGE);
         return errors.toString();
+    }
+
+    @Test
+    void kvAlsoHasTheRowsOfTheOtherSuitesOfKeys() {
+        assertThat(refusal("kv", "--alone", "--rows", "p3"))
+                .contains("stores, latency, http, monitor, growth, restart, snapshot, collections]");
     }
 
     @Test

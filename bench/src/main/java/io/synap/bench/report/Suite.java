@@ -10,8 +10,8 @@ public enum Suite {
           figure is the median of its rounds, a ratio the median of Synap divided by that of the other server. "At
           least" is the target: a minimum where more is better, a maximum where less is better.
         - **Throughput** is driven by redis-benchmark: 50 clients, 1,000,000 random keys that all exist, values of 64
-          bytes. Synap gets each load for four seconds first. A round then takes about a second for each server; for
-          collections it has 500,000 commands. The generator's single thread is often the bottleneck. So **server CPU
+          bytes. Synap gets each load for four seconds first. A round then takes about a second for each server.
+          The generator's single thread is often the bottleneck. So **server CPU
           per operation** (user and system time of the server's process, until it is idle again) says more than
           throughput, and is more stable on a shared machine. The processes that Redis forks for saving are not counted,
           in its favour. What is said of Redis here also applies to Valkey.
@@ -30,22 +30,30 @@ public enum Suite {
           - Hazelcast and Infinispan run on the benchmark's JDK with G1 and up to 2 GB of heap. Their memory per key is
             the growth of the live objects after a full collection. That is in their favour: their processes need more.
             For the others it is the growth of `VmRSS`, which for Synap includes compiled code and its heap.
-        - **restart**: from the start of the process (for Synap, of the launcher script) to the first correct answer to
-          a GET, which is sent every millisecond. Synap restarts from a snapshot with nine tenths of the keys and the
-          log of the last tenth, Redis from the RDB file of SAVE, without a log.
-        - **snapshot** is an **open loop**: requests are sent on a fixed schedule, whether or not earlier ones were
+        - **latency** is an **open loop**: requests are sent on a fixed schedule, whether or not earlier ones were
           answered. Latency counts from the scheduled time, so a stall counts for every request that it delayed (no
-          coordinated omission). All servers keep a log with an fsync each second. The generator sleeps about 50 µs
-          between turns, which is part of every latency for all.
-        - **latency** is an open loop too: 16 connections, 100,000 keys, a fifth of the requests SET. The rate doubles from
+          coordinated omission). The generator sleeps about 50 µs between turns, which is part of every latency for all.
+          It has 16 connections and 100,000 keys, and a fifth of the requests are SET. The rate doubles from
           25,000 a second until it is not **sustained**, which means that the median latency exceeds 5 ms. Three more
           rates find the limit within 9 %. A rate runs for up to 0.4 s a round, and the curves join all rounds. At
           high rates several requests share a packet, as in a pipeline. The generator also measures how late it sends. If
           that is more than a quarter of the median latency, the limit is the generator's, and a note says so.
-        - **growth**: one load grows from 10,000 to 10,000,000 keys. At each size, memory is `VmRSS` divided by the
-          keys, and eight connections send GET, and then SET, of random keys.
         - A row fails, and has no figure, if there are error replies, missing keys, a wrong number of keys, or fewer
           processed commands than were sent.
+        """),
+    SIZE("Benchmarks: millions of keys", """
+        - Servers, rounds and ratios are as for [the keys](benchmarks.md).
+        - **growth**: one load grows from 10,000 to 10,000,000 keys. At each size, memory is `VmRSS` divided by the
+          keys, and eight connections send GET, and then SET, of random keys.
+        - **restart**: from the start of the process (for Synap, of the launcher script) to the first correct answer to
+          a GET, which is sent every millisecond. Synap restarts from a snapshot with nine tenths of the keys and the
+          log of the last tenth, Redis from the RDB file of SAVE, without a log.
+        - **snapshot** is an open loop, like the row *latency* of the keys. All servers keep a log with an fsync each
+          second.
+        """),
+    COLLECTIONS("Benchmarks: collections", """
+        - Servers, rounds, ratios and the generator are as for the throughput of [the keys](benchmarks.md). A round has
+          500,000 commands.
         """),
     QUEUE("Benchmarks: queues", """
         - All servers run on the same machine as the generator, with default settings except for ports, folders and

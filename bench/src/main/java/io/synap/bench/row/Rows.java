@@ -26,7 +26,7 @@ public final class Rows {
 
     /** The rows of {@code bench kv}; the first store is Synap. */
     public static Map<String, Row> keys(List<StoresRow.Side> stores) {
-        return byName(List.of(
+        Map<String, Row> rows = byName(List.of(
                 plain("p64", 64),
                 plain("p16", 16),
                 plain("p1", 1),
@@ -37,13 +37,21 @@ public final class Rows {
                 new ThroughputRow("always", Persistence.ALWAYS, List.of(new ThroughputRow.Work("SET", 1))),
                 new MemoryRow(),
                 new StoresRow(stores),
-                LatencyRow.KEYS,
-                new GrowthRow(),
-                new OnRequest(new HttpRow()),
-                new OnRequest(new MonitorRow()),
-                new RestartRow(),
-                new SnapshotRow(),
-                new CollectionsRow()));
+                LatencyRow.KEYS));
+        for (Map<String, Row> other : List.of(http(), size(), collections())) {
+            other.forEach((name, row) -> rows.putIfAbsent(name, new OnRequest(row)));
+        }
+        return rows;
+    }
+
+    /** The rows of {@code bench size}. */
+    public static Map<String, Row> size() {
+        return byName(List.of(new GrowthRow(), new RestartRow(), new SnapshotRow()));
+    }
+
+    /** The rows of {@code bench collections}. */
+    public static Map<String, Row> collections() {
+        return byName(List.of(new CollectionsRow()));
     }
 
     /** The rows of {@code bench queue}; the first entrant is Synap. */

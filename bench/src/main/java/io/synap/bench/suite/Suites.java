@@ -95,6 +95,18 @@ public final class Suites {
                     new Sizes(200_000, 2),
                     Suites::keys),
             new Entry(
+                    Suite.SIZE,
+                    "Millions of keys, compared with Redis and Valkey: growth, restarts, snapshots.",
+                    new Sizes(5_000_000, 3),
+                    new Sizes(200_000, 2),
+                    lineup -> new Plan(lineup.ours(), lineup.likeRedis(), Rows.size())),
+            new Entry(
+                    Suite.COLLECTIONS,
+                    "Hashes, lists, sets, sorted sets and scripts, compared with Redis and Valkey.",
+                    new Sizes(5_000_000, 3),
+                    new Sizes(200_000, 2),
+                    lineup -> new Plan(lineup.ours(), lineup.likeRedis(), Rows.collections())),
+            new Entry(
                     Suite.QUEUE,
                     "Queues, compared with RabbitMQ, Redis lists and NATS JetStream.",
                     new Sizes(5_000_000, 2),
