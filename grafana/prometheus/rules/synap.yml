@@ -24,7 +24,7 @@ groups:
       - alert: SynapSlow
         expr: |
           histogram_quantile(0.95, sum by (instance, le) (
-            rate(synap_http_request_duration_seconds_bucket{path!~".*/(receive|live|changes|command|snapshot|backups|consume.*)"}[5m])
+            rate(synap_http_request_duration_seconds_bucket{path!~".*/(receive|live|changes|command|snapshot|backups|consume.*|blpop|stream|files|export/.*|chat|explain|test|replay|profile|anomalies|correlations|multi-log|cluster/.*)"}[5m])
             unless rate(synap_http_request_duration_seconds_bucket{method="GET", path=~".*/events"}[5m]))) > 2
         for: 5m
         labels:

@@ -73,6 +73,14 @@ tests:
         values: '0+100x60'
       - series: 'synap_http_request_duration_seconds_bucket{method="GET",path="/api/v1/streams/{room}/events",le="+Inf",instance="well"}'
         values: '0+100x60'
+      - series: 'synap_http_request_duration_seconds_bucket{path="/api/v1/projects/{project}/chat",le="+Inf",instance="well"}'
+        values: '0+100x60'
+      - series: 'synap_http_request_duration_seconds_bucket{path="/api/v1/projects/{project}/export/{format}",le="+Inf",instance="well"}'
+        values: '0+100x60'
+      - series: 'synap_http_request_duration_seconds_bucket{path="/api/v1/projects/{project}/logs/stream",le="+Inf",instance="well"}'
+        values: '0+100x60'
+      - series: 'synap_http_request_duration_seconds_bucket{path="/api/v1/profile",le="+Inf",instance="well"}'
+        values: '0+100x60'
     alert_rule_test:
       - alertname: SynapSlow
         eval_time: 15m
