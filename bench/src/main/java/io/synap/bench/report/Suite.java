@@ -229,6 +229,9 @@ public enum Suite {
           replica until the value is there. The lag is the time from the primary's reply to that of the replica.
         - **cost**: redis-benchmark with 50 clients, against a primary with a replica and one without. CPU is that of the
           primary alone. The replica takes its time from the same cores, which lowers the throughput too.
+        """),
+    SYNC("Benchmarks: replicas that are behind", """
+        - Servers, rounds and ratios are as for [the replicas](benchmarks-replica.md).
         - **sync**: an empty replica copies the primary's keys while an open loop sends 20,000 requests a second, a fifth
           of them SET. The copy is measured from `REPLICAOF` until the replica answers reads. Synap sends a snapshot that
           was taken before, whose time is shown apart. Redis creates its snapshot while it sends it.

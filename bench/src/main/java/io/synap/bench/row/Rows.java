@@ -38,10 +38,7 @@ public final class Rows {
                 new MemoryRow(),
                 new StoresRow(stores),
                 LatencyRow.KEYS));
-        for (Map<String, Row> other : List.of(http(), size(), collections())) {
-            other.forEach((name, row) -> rows.putIfAbsent(name, new OnRequest(row)));
-        }
-        return rows;
+        return withRowsOf(rows, List.of(http(), size(), collections()));
     }
 
     /** The rows of {@code bench size}. */
@@ -177,7 +174,12 @@ public final class Rows {
 
     /** The rows of {@code bench replica}. */
     public static Map<String, Row> replica() {
-        return byName(List.of(new LagRow(), new ReplicaCostRow(), new FullSyncRow(), new SlowReplicaRow()));
+        return withRowsOf(byName(List.of(new LagRow(), new ReplicaCostRow())), List.of(sync()));
+    }
+
+    /** The rows of {@code bench sync}. */
+    public static Map<String, Row> sync() {
+        return byName(List.of(new FullSyncRow(), new SlowReplicaRow()));
     }
 
     /** The rows of {@code bench cluster}; the first entrant of each list is Synap. */
@@ -209,6 +211,12 @@ public final class Rows {
                         queues),
                 new LeaderKeysRow(),
                 new RestRow("cluster", false)));
+    }
+
+    /** Adds the rows of other suites whose names are free. */
+    private static Map<String, Row> withRowsOf(Map<String, Row> rows, List<Map<String, Row>> suites) {
+        suites.forEach(suite -> suite.forEach((name, row) -> rows.putIfAbsent(name, new OnRequest(row))));
+        return rows;
     }
 
     private static Map<String, Row> byName(List<Row> rows) {

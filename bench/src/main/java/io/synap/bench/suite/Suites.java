@@ -151,10 +151,16 @@ public final class Suites {
                     lineup -> new Plan(lineup.ours(), List.of(), Rows.scaling())),
             new Entry(
                     Suite.REPLICA,
-                    "Replicas, compared with Redis: lag, cost, a copy of all data, a slow replica.",
+                    "Replicas, compared with Redis: lag and cost.",
                     new Sizes(10_000_000, 4),
                     new Sizes(1_000_000, 2),
                     lineup -> new Plan(lineup.ours(), lineup.likeRedis(), Rows.replica())),
+            new Entry(
+                    Suite.SYNC,
+                    "Replicas that are behind, compared with Redis: a copy of all data, a slow replica.",
+                    new Sizes(10_000_000, 4),
+                    new Sizes(1_000_000, 2),
+                    lineup -> new Plan(lineup.ours(), lineup.likeRedis(), Rows.sync())),
             new Entry(
                     Suite.CLUSTER,
                     "Three members, compared with a single server, and with three nodes of etcd, RabbitMQ and"
