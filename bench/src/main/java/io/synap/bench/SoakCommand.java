@@ -34,8 +34,8 @@ import picocli.CommandLine.TypeConversionException;
         sortOptions = false,
         description = {
             "A long run with load on all families, churn, slow consumers and kills.",
-            "Exits with 1 if an acknowledged write is lost, a request fails without a kill, or memory, files, threads,"
-                    + " disk or latency keep growing."
+            "Exits with 1 if an acknowledged write is lost, a request fails without a kill, the servers do not keep"
+                    + " up, or memory, files, threads, disk or latency keep growing."
         })
 final class SoakCommand implements Callable<Integer> {
     private static final Duration LENGTH = Duration.ofMinutes(10);

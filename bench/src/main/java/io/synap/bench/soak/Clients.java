@@ -18,6 +18,12 @@ final class Clients implements AutoCloseable {
      */
     private static final int SET_STEPS_PER_SECOND_MAX = 400;
 
+    /**
+     * A step on stored data is up to three requests in turn, and in a cluster each waits for a majority. One lane would
+     * be busy all the time, and its own backlog would count as the latency of the servers.
+     */
+    private static final int CLUSTER_STORE_LANES = 4;
+
     private static final Duration FINISH_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
@@ -60,18 +66,25 @@ final class Clients implements AutoCloseable {
     private void addSet(int set, double percent) {
         SynapClient writer = connect(set);
         Consumers consumers = new Consumers(run, writer, connect(set + 1));
-        Stores.Resp resp = new Stores.Resp(run, set + 2);
-        respConnections.add(resp);
-        lanes.add(new Lane("keys", 20 * percent, true, Stores.keys(run, "keys-" + set, writer)));
-        lanes.add(new Lane("collections", 20 * percent, true, Stores.collections(run, "collections-" + set, resp)));
-        lanes.add(new Lane("http", 10 * percent, true, Stores.http(run, "http-" + set, http)));
+        int parts = run.nodes().size() > 1 ? CLUSTER_STORE_LANES : 1;
+        for (int part = 0; part < parts; part++) {
+            addStores(set * parts + part, percent / parts, writer);
+        }
         lanes.add(new Lane("queue", 12 * percent, true, consumers.queue("queue-" + set)));
-        lanes.add(new Lane("room", 10 * percent, true, Stores.room(run, "room-" + set, writer)));
         lanes.add(new Lane("group", 8 * percent, true, consumers.group("group-" + set)));
         lanes.add(new Lane("follow", 8 * percent, true, consumers.follow("follow-" + set)));
         lanes.add(new Lane("pubsub", 10 * percent, true, consumers.channel("channel-" + set)));
         lanes.add(new Lane("logs", percent, false, Stores.logs(run, "logs-" + set, writer)));
         lanes.add(new Lane("churn", percent, false, new Churn(run, "churn-" + set)));
+    }
+
+    private void addStores(int number, double percent, SynapClient writer) {
+        Stores.Resp resp = new Stores.Resp(run, number + 2);
+        respConnections.add(resp);
+        lanes.add(new Lane("keys", 20 * percent, true, Stores.keys(run, "keys-" + number, writer)));
+        lanes.add(new Lane("collections", 20 * percent, true, Stores.collections(run, "collections-" + number, resp)));
+        lanes.add(new Lane("http", 10 * percent, true, Stores.http(run, "http-" + number, http)));
+        lanes.add(new Lane("room", 10 * percent, true, Stores.room(run, "room-" + number, writer)));
     }
 
     private SynapClient connect(int turn) {

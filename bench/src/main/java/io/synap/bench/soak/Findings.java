@@ -33,6 +33,8 @@ final class Findings {
         /** Anything else that must not happen, such as a failed request while all servers run. */
         ERROR,
         DRIFT,
+        /** A family whose steps are far behind their schedule. */
+        LATE,
         /** The run cannot go on. */
         END
     }

@@ -27,6 +27,7 @@ record Lane(String family, double stepsPerSecond, boolean timed, Load load) {
                 } else {
                     step(run, schedule.nextNanos());
                 }
+                recordTime(run, schedule.nextNanos());
                 schedule.issue();
             }
             load.finish();
@@ -50,6 +51,10 @@ record Lane(String family, double stepsPerSecond, boolean timed, Load load) {
                 run.findings().fault(Kind.ERROR, family + ": a step failed without a kill: " + failed);
             }
         }
+    }
+
+    /** A skipped step counts with its delay. Otherwise a long stall would look like a short one. */
+    private void recordTime(Run run, long dueNanos) {
         if (timed) {
             long now = System.nanoTime();
             run.latencies().record(family, dueNanos, now, run.outages().disturbed(dueNanos, now));

@@ -11,7 +11,7 @@ final class Latencies {
     private final Map<String, Histogram> byFamily = new LinkedHashMap<>();
     private Histogram recent = new Histogram(DIGITS);
     private boolean paused;
-    private boolean warm;
+    private int warmSamples;
     private long resumedNanos = System.nanoTime();
     private long longestDisturbedMicros;
 
@@ -21,7 +21,7 @@ final class Latencies {
             longestDisturbedMicros = Math.max(longestDisturbedMicros, micros);
         } else if (!paused && dueNanos - resumedNanos >= 0) {
             recent.recordValue(micros);
-            if (warm) {
+            if (warmSamples > 0) {
                 byFamily.computeIfAbsent(family, _ -> new Histogram(DIGITS)).recordValue(micros);
             }
         }
@@ -38,8 +38,13 @@ final class Latencies {
     /** @param afterWarmUp whether the following steps count for their families */
     synchronized void resume(boolean afterWarmUp) {
         paused = false;
-        warm = afterWarmUp;
+        warmSamples += afterWarmUp ? 1 : 0;
         resumedNanos = System.nanoTime();
+    }
+
+    /** Whether the times of the families cover so long that one pause does not decide their p99. */
+    synchronized boolean canBeJudged() {
+        return warmSamples >= Drift.SAMPLES_MIN;
     }
 
     /** To be called when the load has ended. */

@@ -22,6 +22,9 @@ import java.util.stream.Stream;
  * @param grownClasses names the classes that have grown on the heap in a stretch
  */
 record Verdict(Run run, Watch watch, Function<String, List<String>> grownClasses) {
+    /** A client skips steps at twice this delay. So its latency stops growing, and would pass as flat. */
+    private static final double P99_MILLIS_MAX = 1_000;
+
     List<RowResult> rows() {
         List<RowResult> rows = new ArrayList<>(List.of(load(), drift()));
         List<String> faults = run.findings().faults();
@@ -49,11 +52,8 @@ record Verdict(Run run, Watch watch, Function<String, List<String>> grownClasses
         }
         run.latencies().byFamily().entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
-                .forEach(family -> figures.add(figure(
-                        family.getKey() + ".p99",
-                        "step of " + family.getKey() + ", p99",
-                        "ms",
-                        family.getValue().getValueAtPercentile(99) / 1e3)));
+                .forEach(family ->
+                        figures.add(latency(family.getKey(), family.getValue().getValueAtPercentile(99) / 1e3)));
         if (run.findings().count(Kind.SERVER_KILL) > 0) {
             double millis = run.latencies().longestDisturbedMicros() / 1e3;
             figures.add(figure("kill.wait", "longest step around a kill", "ms", millis));
@@ -63,6 +63,14 @@ record Verdict(Run run, Watch watch, Function<String, List<String>> grownClasses
                 ? "a kill may lose only messages of channels"
                 : "a kill may lose the writes of its last second, and messages of channels";
         return new RowResult.Measured("load", figures, List.of(plan.describe() + "; " + promise));
+    }
+
+    private Figure latency(String family, double p99Millis) {
+        if (p99Millis > P99_MILLIS_MAX && run.latencies().canBeJudged()) {
+            String text = ": the servers do not keep up with the rate; p99 is " + Math.round(p99Millis) + " ms";
+            run.findings().fault(Kind.LATE, family + text);
+        }
+        return figure(family + ".p99", "step of " + family + ", p99", "ms", p99Millis);
     }
 
     private RowResult drift() {
