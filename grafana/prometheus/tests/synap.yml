@@ -75,7 +75,7 @@ tests:
         values: '0+100x60'
       - series: 'synap_http_request_duration_seconds_bucket{path="/api/v1/projects/{project}/chat",le="+Inf",instance="well"}'
         values: '0+100x60'
-      - series: 'synap_http_request_duration_seconds_bucket{path="/api/v1/projects/{project}/export/{format}",le="+Inf",instance="well"}'
+      - series: 'synap_http_request_duration_seconds_bucket{path="/api/v1/projects/{project}/export/csv",le="+Inf",instance="well"}'
         values: '0+100x60'
       - series: 'synap_http_request_duration_seconds_bucket{path="/api/v1/projects/{project}/logs/stream",le="+Inf",instance="well"}'
         values: '0+100x60'

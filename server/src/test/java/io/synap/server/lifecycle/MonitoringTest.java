@@ -219,6 +219,18 @@ class MonitoringTest {
         assertThat(names()).containsAll(asked);
     }
 
+    /** A dashboard must work without the rules, so it cannot take the list from a recording rule. */
+    @Test
+    void panelsAndAlertsLeaveOutTheSameRoutes() throws IOException {
+        Pattern leftOut = Pattern.compile("path!~\"[^\"]*\"");
+        assertThat(Stream.concat(dashboards().stream(), rules().stream())
+                        .flatMap(node -> node.findValuesAsText("expr").stream())
+                        .flatMap(query -> leftOut.matcher(query).results())
+                        .map(found -> found.group())
+                        .distinct())
+                .hasSize(1);
+    }
+
     @Test
     void panelsHaveTheirOwnIdAndSayWhatTheyShow() throws IOException {
         for (JsonNode dashboard : dashboards()) {
