@@ -10,14 +10,10 @@ import io.synap.bench.suite.Runner;
 import io.synap.bench.suite.Suites;
 import io.synap.bench.system.Children;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -49,9 +45,8 @@ final class SuiteOptions {
             names = "--rows",
             split = ",",
             paramLabel = "ROW",
-            description =
-                    "The rows to measure, as ROW or SUITE.ROW (default: all; --suite leaves http and monitor of kv"
-                            + " to the suite http).")
+            description = "The rows to measure, as ROW or SUITE.ROW (default: all; --suite leaves out the rows"
+                    + " that belong to another suite).")
     private List<String> rows = List.of();
 
     @Option(
@@ -148,28 +143,13 @@ final class SuiteOptions {
                 : common.ours(children);
     }
 
-    /** The rows of each suite that has any of the named ones. The subcommand of a suite has all its rows by default. */
+    /** The subcommand of a suite has all its rows by default. */
     private Map<Suites.Entry, List<String>> rows(List<Suites.Entry> suites, Children children, Lineup.Ours ours) {
-        Map<Suites.Entry, List<String>> chosen = new LinkedHashMap<>();
-        Set<String> known = new LinkedHashSet<>();
-        Set<String> unknown = new LinkedHashSet<>(rows);
-        for (Suites.Entry suite : suites) {
-            List<String> all = suite.rows(children, ours);
-            String prefix = suite.name() + ".";
-            all.forEach(row -> known.add(suites.size() == 1 ? row : prefix + row));
-            List<String> unasked = spec.parent() == null ? suite.usualRows(children, ours) : all;
-            for (String asked : rows.isEmpty() ? unasked : rows) {
-                String row = asked.startsWith(prefix) ? asked.substring(prefix.length()) : asked;
-                if (all.contains(row)) {
-                    chosen.computeIfAbsent(suite, _ -> new ArrayList<>()).add(row);
-                    unknown.remove(asked);
-                }
-            }
+        try {
+            return Suites.choose(suites, rows, spec.parent() != null, children, ours);
+        } catch (IllegalArgumentException e) {
+            throw refusal("--rows: " + e.getMessage());
         }
-        if (!unknown.isEmpty()) {
-            throw refusal("unknown row " + String.join(", ", unknown) + "; the rows are " + known);
-        }
-        return chosen;
     }
 
     private ParameterException refusal(String message) {

@@ -17,11 +17,19 @@ import java.util.List;
 record Family(String name, Setup setup, Load.Opener load, int patience, List<Rival> rivals) {
     private static final int SET_PERCENT = 20;
 
-    /** A peer by its name in the catalogue, and its load. */
-    record Rival(String name, Load.Opener load) {}
+    /**
+     * A peer by its name in the catalogue, and its load.
+     *
+     * @param alike whether its load is the counterpart of the family's
+     */
+    record Rival(String name, Load.Opener load, boolean alike) {
+        Rival(String name, Load.Opener load) {
+            this(name, load, true);
+        }
+    }
 
     /** Where Redis has no counterpart of a load, its SET and GET are the unit. */
-    private static final Rival REDIS_KEYS = redis(Loads.keys(SET_PERCENT));
+    private static final Rival REDIS_KEYS = new Rival(RedisSource.NAME, Loads.keys(SET_PERCENT), false);
 
     static final List<Family> ALL = List.of(
             inMemory("kv", Loads.keys(SET_PERCENT), redis(Loads.keys(SET_PERCENT))),
@@ -45,7 +53,7 @@ record Family(String name, Setup setup, Load.Opener load, int patience, List<Riv
 
     /** A busy machine slows different loads by different factors, so their ratio counts less than that of equal loads. */
     Verdict.Rules rules(Verdict.Rules ofSuite) {
-        if (!rivals.contains(REDIS_KEYS)) {
+        if (rivals.stream().allMatch(Rival::alike)) {
             return ofSuite;
         }
         Severity driftMax = ofSuite.driftMax().compareTo(Severity.WARNING) > 0 ? Severity.WARNING : Severity.FINE;

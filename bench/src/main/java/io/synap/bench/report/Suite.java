@@ -40,6 +40,8 @@ public enum Suite {
           that is more than a quarter of the median latency, the limit is the generator's, and a note says so.
         - A row fails, and has no figure, if there are error replies, missing keys, a wrong number of keys, or fewer
           processed commands than were sent.
+        - `synap bench kv` also measures the rows of [size](benchmarks-size.md), [collections](benchmarks-collections.md)
+          and [http](benchmarks-http.md). Their methods are described there.
         """),
     SIZE("Benchmarks: millions of keys", """
         - Servers, rounds and ratios are as for [the keys](benchmarks.md).
@@ -229,6 +231,7 @@ public enum Suite {
           replica until the value is there. The lag is the time from the primary's reply to that of the replica.
         - **cost**: redis-benchmark with 50 clients, against a primary with a replica and one without. CPU is that of the
           primary alone. The replica takes its time from the same cores, which lowers the throughput too.
+        - `synap bench replica` also measures the rows of [sync](benchmarks-sync.md). Their methods are described there.
         """),
     SYNC("Benchmarks: replicas that are behind", """
         - Servers, rounds and ratios are as for [the replicas](benchmarks-replica.md).

@@ -32,10 +32,13 @@ import java.util.function.UnaryOperator;
 record SettingRow(String name, String title, List<String> programs, Feature feature) implements Row {
     private static final String WRK = "wrk";
     private static final String REDIS_BENCHMARK = "redis-benchmark";
-    private static final String WITHOUT = "without";
+    private static final String PLAIN = "plain Synap";
     private static final int PIPELINE = 16;
     private static final long COUNT = 1_500_000;
     private static final int WARM_ROUNDS = 2;
+
+    /** Only every hundredth request is traced, so the JIT needs this long to compile the code that traces. */
+    private static final Duration HTTP_WARM_UP = Duration.ofSeconds(45);
 
     static final List<Row> ALL = List.of(
             new SettingRow("tls", "TLS", List.of(REDIS_BENCHMARK, "openssl"), SettingRow::tls),
@@ -133,10 +136,10 @@ record SettingRow(String name, String title, List<String> programs, Feature feat
                     for (BenchServer server : stage.turns(round, both.all())) {
                         boolean with = server.equals(both.ours());
                         double cpu = cpuMicros(stage, server, with ? clientOptions : List.of(), round == first);
-                        stage.say(
-                                String.format(Locale.ROOT, "%s %s: %.3f µs CPU", with ? "with" : WITHOUT, title, cpu));
+                        stage.say(String.format(
+                                Locale.ROOT, "%s %s: %.3f µs CPU", with ? "with" : "without", title, cpu));
                         if (round >= 0) {
-                            samples.add(with ? SynapSource.NAME : WITHOUT, id, cpu);
+                            samples.add(with ? SynapSource.NAME : PLAIN, id, cpu);
                         }
                     }
                 }
@@ -144,7 +147,7 @@ record SettingRow(String name, String title, List<String> programs, Feature feat
         });
         String load = programs.contains(WRK) ? "HTTP GET, with " : "GET, pipeline 16, with ";
         return new RowResult.Measured(
-                name, samples.beside(List.of(WITHOUT), id, load + title, "µs CPU/op", Better.LOWER), List.of());
+                name, samples.beside(List.of(PLAIN), id, load + title, "µs CPU/op", Better.LOWER), List.of());
     }
 
     private double cpuMicros(Stage stage, BenchServer server, List<String> clientOptions, boolean empty)
@@ -154,7 +157,7 @@ record SettingRow(String name, String title, List<String> programs, Feature feat
             String url = HttpRow.prepare(server, "bench:http");
             long before = server.cpuMicros();
             long requests = new Wrk(stage.children(), clients)
-                    .run(url, Duration.ofSeconds(empty ? 4 : 2))
+                    .run(url, empty && !stage.settings().quick() ? HTTP_WARM_UP : Duration.ofSeconds(2))
                     .requests();
             return (double) (server.cpuMicros() - before) / requests;
         }

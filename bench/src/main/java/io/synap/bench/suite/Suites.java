@@ -28,10 +28,14 @@ import io.synap.bench.server.SynapSource;
 import io.synap.bench.system.Children;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -52,13 +56,13 @@ public final class Suites {
         }
 
         /** The names of its rows, in the order of measurement. */
-        public List<String> rows(Children children, Lineup.Ours ours) {
+        List<String> rows(Children children, Lineup.Ours ours) {
             return List.copyOf(
                     planner.apply(new Lineup(children, ours, Peers.NONE)).rows().keySet());
         }
 
         /** Those that {@code --suite} measures without {@code --rows}. */
-        public List<String> usualRows(Children children, Lineup.Ours ours) {
+        List<String> usualRows(Children children, Lineup.Ours ours) {
             return planner.apply(new Lineup(children, ours, Peers.NONE)).rows().values().stream()
                     .filter(Row::usual)
                     .map(Row::name)
@@ -87,24 +91,30 @@ public final class Suites {
 
     private static final int MEMBERS = 3;
 
+    // The subcommands kv and replica also measure rows of other suites, which therefore have their sizes.
+    private static final Sizes KEYS = new Sizes(5_000_000, 3);
+    private static final Sizes QUICK_KEYS = new Sizes(200_000, 2);
+    private static final Sizes REPLICAS = new Sizes(10_000_000, 4);
+    private static final Sizes QUICK_REPLICAS = new Sizes(1_000_000, 2);
+
     public static final List<Entry> ALL = List.of(
             new Entry(
                     Suite.KV,
                     "Keys, compared with Redis, Valkey, memcached, Hazelcast and Infinispan.",
-                    new Sizes(5_000_000, 3),
-                    new Sizes(200_000, 2),
+                    KEYS,
+                    QUICK_KEYS,
                     Suites::keys),
             new Entry(
                     Suite.SIZE,
                     "Millions of keys, compared with Redis and Valkey: growth, restarts, snapshots.",
-                    new Sizes(5_000_000, 3),
-                    new Sizes(200_000, 2),
+                    KEYS,
+                    QUICK_KEYS,
                     lineup -> new Plan(lineup.ours(), lineup.likeRedis(), Rows.size())),
             new Entry(
                     Suite.COLLECTIONS,
                     "Hashes, lists, sets, sorted sets and scripts, compared with Redis and Valkey.",
-                    new Sizes(5_000_000, 3),
-                    new Sizes(200_000, 2),
+                    KEYS,
+                    QUICK_KEYS,
                     lineup -> new Plan(lineup.ours(), lineup.likeRedis(), Rows.collections())),
             new Entry(
                     Suite.QUEUE,
@@ -152,14 +162,14 @@ public final class Suites {
             new Entry(
                     Suite.REPLICA,
                     "Replicas, compared with Redis: lag and cost.",
-                    new Sizes(10_000_000, 4),
-                    new Sizes(1_000_000, 2),
+                    REPLICAS,
+                    QUICK_REPLICAS,
                     lineup -> new Plan(lineup.ours(), lineup.likeRedis(), Rows.replica())),
             new Entry(
                     Suite.SYNC,
                     "Replicas that are behind, compared with Redis: a copy of all data, a slow replica.",
-                    new Sizes(10_000_000, 4),
-                    new Sizes(1_000_000, 2),
+                    REPLICAS,
+                    QUICK_REPLICAS,
                     lineup -> new Plan(lineup.ours(), lineup.likeRedis(), Rows.sync())),
             new Entry(
                     Suite.CLUSTER,
@@ -185,6 +195,39 @@ public final class Suites {
 
     public static Optional<Entry> named(String name) {
         return ALL.stream().filter(entry -> entry.name().equals(name)).findFirst();
+    }
+
+    /**
+     * The rows to measure in each suite that has any. A row without the name of a suite is measured where it is usual,
+     * and only otherwise where it is on request.
+     *
+     * @param asked as {@code ROW} or {@code SUITE.ROW}; if empty, the usual rows, or with {@code everything} all rows
+     * @throws IllegalArgumentException if no suite has an asked row
+     */
+    public static Map<Entry, List<String>> choose(
+            List<Entry> suites, List<String> asked, boolean everything, Children children, Lineup.Ours ours) {
+        Set<String> usualAnywhere = new HashSet<>();
+        suites.forEach(suite -> usualAnywhere.addAll(suite.usualRows(children, ours)));
+        Map<Entry, List<String>> chosen = new LinkedHashMap<>();
+        Set<String> known = new LinkedHashSet<>();
+        Set<String> unknown = new LinkedHashSet<>(asked);
+        for (Entry suite : suites) {
+            List<String> all = suite.rows(children, ours);
+            List<String> usual = suite.usualRows(children, ours);
+            String prefix = suite.name() + ".";
+            all.forEach(row -> known.add(suites.size() == 1 ? row : prefix + row));
+            for (String name : asked.isEmpty() ? (everything ? all : usual) : asked) {
+                String row = name.startsWith(prefix) ? name.substring(prefix.length()) : name;
+                if (usualAnywhere.contains(name) ? usual.contains(row) : all.contains(row)) {
+                    chosen.computeIfAbsent(suite, _ -> new ArrayList<>()).add(row);
+                    unknown.remove(name);
+                }
+            }
+        }
+        if (!unknown.isEmpty()) {
+            throw new IllegalArgumentException("unknown row " + String.join(", ", unknown) + "; the rows are " + known);
+        }
+        return chosen;
     }
 
     private static Plan keys(Lineup lineup) {
