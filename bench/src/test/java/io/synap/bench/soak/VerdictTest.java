@@ -2,6 +2,7 @@ package io.synap.bench.soak;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.synap.bench.soak.Findings.Kind;
 import java.time.Duration;
@@ -47,9 +48,11 @@ class VerdictTest {
     void skippedStepsCountWithTheirDelay() {
         samples(1);
         CountDownLatch end = new CountDownLatch(1);
+        Duration stall = Duration.ofMillis(2_200);
         Load stallsOnce = () -> {
             if (run.findings().count(Kind.STEP) == 0) {
-                Thread.sleep(2_200);
+                long began = System.nanoTime();
+                await().until(() -> System.nanoTime() - began > stall.toNanos());
             } else {
                 end.countDown();
             }
