@@ -109,6 +109,16 @@ public final class ClientCommands {
                 .setColorScheme(CommandLine.Help.defaultColorScheme(failures.isColored() ? Ansi.ON : Ansi.OFF));
     }
 
+    /** Adds a picocli command of the program to a group, unless {@link #addTo} has left that group out. */
+    public static void addToGroup(CommandLine line, String group, Supplier<Object> command) {
+        CommandLine parent = line.getSubcommands().get(group);
+        if (parent != null) {
+            parent.addSubcommand(command.get())
+                    .registerConverter(Duration.class, ClientCommands::duration)
+                    .registerConverter(Path.class, FilePaths::of);
+        }
+    }
+
     /** By name, so that only those are built that are needed: building all takes most of the start. */
     private static Map<String, Supplier<CommandNode>> commands() {
         Map<String, Supplier<CommandNode>> all = new LinkedHashMap<>();

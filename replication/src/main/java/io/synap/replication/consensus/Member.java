@@ -47,7 +47,7 @@ public record Member(String name, String address) {
         return address.substring(0, address.lastIndexOf(':'));
     }
 
-    int port() {
+    public int port() {
         return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
     }
 }

@@ -42,7 +42,7 @@ final class ServerCommand implements Callable<Integer> {
         LoadedConfig loaded = options.loadWithPlaces();
         Logging.start(loaded.config().withListener().logging(), Version.current());
         // First, because the signal would end a server that loads its data.
-        HangupSignal.reload(() -> running);
+        HangupSignal.reload(this::running);
         SynapServer server = start(loaded);
         running = server;
         HeapLimit.watch(loaded.config().cluster().enabled(), RequestMemory.OF_PROCESS::taken);
@@ -58,6 +58,12 @@ final class ServerCommand implements Callable<Integer> {
             server.awaitEnd();
         }
         return server.failed() || server.wantsRestart() ? ExitCodes.FAULT : ExitCodes.OK;
+    }
+
+    /** Null while the server starts or restarts. */
+    @Nullable
+    SynapServer running() {
+        return running;
     }
 
     /** Returns false if the process is being stopped. A signal waits until the server has started, to stop it cleanly. */

@@ -25,7 +25,18 @@ public final class ServerProgram {
         return options.isPresent() ? OptionalInt.of(run(new ServerCommand(options.get()))) : OptionalInt.empty();
     }
 
-    private static int run(ServerCommand command) {
+    /** For the main thread. The threads of a server that has partly started would keep the process alive, and its data folder locked. */
+    public static void haltOnUncaughtError() {
+        Thread.currentThread().setUncaughtExceptionHandler((_, error) -> {
+            try {
+                error.printStackTrace(System.err);
+            } finally {
+                Runtime.getRuntime().halt(ExitCodes.FAULT);
+            }
+        });
+    }
+
+    static int run(ServerCommand command) {
         try {
             return command.call();
         } catch (Exception failure) {

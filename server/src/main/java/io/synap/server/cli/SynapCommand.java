@@ -42,10 +42,8 @@ public final class SynapCommand {
             Objects.requireNonNull(line.getSubcommands().get("logs"))
                     .addSubcommand("worker", WorkerCommand.command().toSpec(here, List.of()));
             ClientCommands.addTo(line, here, arguments);
-            CommandLine config = line.getSubcommands().get("config");
-            if (config != null) {
-                config.addSubcommand(new ConfigCheckCommand());
-            }
+            ClientCommands.addToGroup(line, "config", ConfigCheckCommand::new);
+            ClientCommands.addToGroup(line, "cluster", LocalClusterCommand::new);
             Optional<String> misread = ArgumentEncoding.misread(arguments);
             if (misread.isPresent()) {
                 return Failures.print(

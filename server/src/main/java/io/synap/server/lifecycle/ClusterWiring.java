@@ -23,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -31,7 +32,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Lets the server take part in a cluster. No state. */
-final class ClusterWiring {
+public final class ClusterWiring {
     /** How a server becomes a member of its cluster. */
     @FunctionalInterface
     interface Joining {
@@ -52,6 +53,15 @@ final class ClusterWiring {
     private static final List<String> LIMITS = List.of("limits.", "memory.", "rate_limit.");
 
     private ClusterWiring() {}
+
+    /** The role of a member, {@code leader} or {@code follower}; empty while it knows no leader. */
+    public static String role(SynapServer member) {
+        Node node = member.storage().node();
+        if (!node.isBehindLeader()) {
+            return "leader";
+        }
+        return Objects.requireNonNull(node.leadership()).otherLeader() == null ? "" : "follower";
+    }
 
     /**
      * The cluster that the configuration names; null for none.

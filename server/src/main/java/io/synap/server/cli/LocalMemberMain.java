@@ -1,0 +1,49 @@
+package io.synap.server.cli;
+
+import io.synap.server.lifecycle.ClusterWiring;
+import io.synap.server.lifecycle.SynapServer;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import picocli.CommandLine;
+
+/**
+ * A server as a child process of {@link LocalCluster}. Stateless. It prints each change of its role, and stops when its standard input
+ * ends. The kernel closes that pipe however the parent exits, also after SIGKILL.
+ */
+final class LocalMemberMain {
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private LocalMemberMain() {}
+
+    static void main(String[] options) {
+        ServerProgram.haltOnUncaughtError();
+        ServerCommand server = new ServerCommand(CommandLine.populateCommand(new ConfigOptions(), options));
+        Thread.ofPlatform().name("synap-parent-watch").daemon().start(LocalMemberMain::exitWithParent);
+        Thread.ofPlatform().name("synap-role-report").daemon().start(() -> reportRole(server));
+        System.exit(ServerProgram.run(server));
+    }
+
+    private static void exitWithParent() {
+        try {
+            System.in.transferTo(OutputStream.nullOutputStream());
+        } catch (IOException broken) {
+            System.err.println("synap: the pipe from the parent process failed: " + broken.getMessage());
+        }
+        System.exit(ExitCodes.OK);
+    }
+
+    private static void reportRole(ServerCommand command) {
+        String reported = "";
+        while (true) {
+            SynapServer server = command.running();
+            String role = server == null ? "" : ClusterWiring.role(server);
+            if (!role.isEmpty() && !role.equals(reported)) {
+                System.out.println(role);
+                reported = role;
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+    }
+}

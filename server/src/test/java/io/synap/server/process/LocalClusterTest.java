@@ -1,0 +1,105 @@
+package io.synap.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.Eventually;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code synap cluster local}, as a process with its three child processes. */
+@Tag("slow")
+@Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class LocalClusterTest {
+    @TempDir
+    Path folder;
+
+    private final List<ProcessHandle> started = new ArrayList<>();
+
+    @AfterEach
+    void stop() {
+        started.forEach(each -> each.children().forEach(ProcessHandle::destroyForcibly));
+        started.forEach(ProcessHandle::destroyForcibly);
+    }
+
+    private Process start(int httpPort) throws IOException {
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(SharedClasses.OF_THIS_RUN.options());
+        command.addAll(List.of("-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+        command.addAll(List.of("io.synap.server.SynapMain", "cluster", "local", "--restart-after=0s"));
+        command.addAll(List.of("--data=" + folder, "--http-port=" + httpPort, "--resp-port=0"));
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        started.add(process.toHandle());
+        return process;
+    }
+
+    /** Reads up to a line with this pattern, and returns its last group. */
+    private static String await(Process process, String pattern) throws IOException {
+        List<String> skipped = new ArrayList<>();
+        for (String line; (line = process.inputReader().readLine()) != null; skipped.add(line)) {
+            Matcher found = Pattern.compile(pattern).matcher(line);
+            if (found.find()) {
+                return found.group(found.groupCount());
+            }
+        }
+        throw new AssertionError("no line has " + pattern + ": " + skipped);
+    }
+
+    private static void kill(String pid) {
+        ProcessHandle.of(Long.parseLong(pid)).orElseThrow().destroyForcibly();
+    }
+
+    /** An orphan can stay a zombie, which has no command. */
+    private static boolean runs(ProcessHandle process) {
+        return process.info().command().isPresent();
+    }
+
+    @Test
+    void clusterKeepsItsDataRestartsMembersAndLeavesNoneBehind() throws Exception {
+        Process first = start(0);
+        try (RespClient client = new RespClient(Integer.parseInt(await(first, "^ready .* resp=\\S+:(\\d+)")))) {
+            assertThat(client.call("SET", "greeting", "hello")).isEqualTo("OK");
+        }
+        await(start(0), "this cluster may be running already");
+        List<ProcessHandle> orphans = first.children().toList();
+        started.addAll(orphans);
+        assertThat(orphans).hasSize(3).allMatch(LocalClusterTest::runs);
+        first.toHandle().destroyForcibly();
+        Eventually.untilAskingRarely(() -> orphans.stream().noneMatch(LocalClusterTest::runs));
+
+        Process second = start(0);
+        String leader = await(second, "kill -9 (\\d+)");
+        try (RespClient client = new RespClient(Integer.parseInt(await(second, "^ready .* resp=\\S+:(\\d+)")))) {
+            assertThat(client.call("GET", "greeting")).isEqualTo("hello");
+        }
+        List<ProcessHandle> members = second.children().toList();
+        Files.writeString(folder.resolve("cluster.yml"), "misspelt: true");
+        kill(leader);
+        await(second, "restarts, pid");
+        await(second, "exited with code 2, and is in a crash loop");
+        await(second, "misspelt");
+        assertThat(second.waitFor()).isEqualTo(1);
+        assertThat(members).noneMatch(LocalClusterTest::runs);
+    }
+
+    @Test
+    void portInUseIsNamedBeforeAnythingIsCreated() throws Exception {
+        try (ServerSocket taken = new ServerSocket(0)) {
+            Process refused = start(taken.getLocalPort());
+            await(refused, "cannot listen on port " + taken.getLocalPort() + ".*--http-port");
+            assertThat(refused.waitFor()).isEqualTo(1);
+            assertThat(folder).isEmptyDirectory();
+        }
+    }
+}
