@@ -1,7 +1,9 @@
 package io.synap.server.node;
 
+import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import java.util.stream.Stream;
 
 /** A command needs a shard that another group of the cluster serves, or that is on its way there. Its text is for the Redis protocol. */
 public final class ShardAwayException extends SynapException {
@@ -15,6 +17,16 @@ public final class ShardAwayException extends SynapException {
 
     public int shard() {
         return shard;
+    }
+
+    /** A MOVED with the slot of the first of these names in its shard. Cluster clients update only the slot that a MOVED names. */
+    public ShardAwayException withSlotOf(Stream<byte[]> names) {
+        String text = String.valueOf(getMessage());
+        return names.map(Slots::slotOf)
+                .filter(slot -> code() == ErrorCode.MOVED && Slots.shardOfSlot(slot) == shard)
+                .findFirst()
+                .map(slot -> new ShardAwayException(shard, code(), slot + text.substring(text.indexOf(' '))))
+                .orElse(this);
     }
 
     /** For a shard that is on its way, or that has left since something has started to use it. */

@@ -5,6 +5,7 @@ import io.synap.engine.family.Family;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.node.Access;
+import io.synap.server.node.ShardAwayException;
 import io.synap.server.node.ShardBusyException;
 import io.synap.server.node.Waiters;
 import java.util.List;
@@ -41,7 +42,13 @@ final class BlockingCommand {
         this.connection = call.connection();
         this.access = call.access();
         this.eventLoop = call.loop().eventLoop();
-        this.attempt = attempt;
+        this.attempt = (reply, last) -> {
+            try {
+                return attempt.answer(reply, last);
+            } catch (ShardAwayException away) {
+                throw away.withSlotOf(names.stream());
+            }
+        };
         int database = kind == Family.Kind.QUEUE ? -1 : access.database();
         this.waiter = access.waiters().add(kind, access.database(), sorted, names, eventLoop, this::wake);
         this.awaited = names.stream()

@@ -9,6 +9,7 @@ import io.synap.server.node.Access;
 import io.synap.server.node.Groups;
 import io.synap.server.node.Node;
 import io.synap.server.node.ShardAwayException;
+import java.util.stream.IntStream;
 
 /** Checks that this group of the cluster serves the keys of a command, before any of them is used. Confined to one event loop. */
 final class ShardRedirects {
@@ -58,7 +59,7 @@ final class ShardRedirects {
         }
         // The catalogue does not know the keys of some subcommands.
         if (shardsOf(keys, arguments) != 1L << away.shard() && !groups.isAwaited(away.shard())) {
-            throw away;
+            throw away.withSlotOf(IntStream.range(2, arguments.count()).mapToObj(arguments::bytes));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.synap.server.resp;
 
 import io.synap.engine.stream.Room;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.node.ShardAwayException;
 import io.synap.server.node.ShardBusyException;
 import io.synap.server.socket.TimeSlices;
@@ -110,8 +111,11 @@ final class SlicedRead {
                 busy.retry(loop.eventLoop(), this::turn);
                 return;
             }
+            SynapException error = away instanceof ShardAwayException moved
+                    ? moved.withSlotOf(parts.stream().map(part -> part.room))
+                    : away;
             discard();
-            Objects.requireNonNull(suspension).complete(0, reply -> reply.error(away));
+            Objects.requireNonNull(suspension).complete(0, reply -> reply.error(error));
             return;
         } catch (Throwable fault) {
             discard();

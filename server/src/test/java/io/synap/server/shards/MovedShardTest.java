@@ -288,12 +288,24 @@ class MovedShardTest {
 
             groups.move("{f1}", 2);
 
-            assertThat(resp.receive())
-                    .asString()
-                    .contains("MOVED", ":" + groups.server(2).respPort());
+            assertThat(resp.receive()).isEqualTo(new RespClient.ErrorReply(moved("{f1}jobs", 2)));
             Eventually.until(() -> groups.node(2).waiters().count(shard) == 1);
             groups.call(2, "QPUBLISH", "{f1}jobs", "found");
             assertThat(http.get()).contains("found");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"BLPOP {blocked} 0", "BZMPOP 0 1 {blocked} MIN", "XREAD BLOCK 0 STREAMS {blocked} $"})
+    void blockedClientIsRedirectedWithTheSlotOfItsKey(String command) throws IOException {
+        try (RespClient client = groups.connect(1)) {
+            client.send(command.split(" "));
+            client.flush();
+            Eventually.until(() -> groups.node(1).waiters().count(TwoGroups.shardOf("blocked")) == 1);
+            groups.move("{blocked}", 2);
+            assertThat(client.receive()).isEqualTo(new RespClient.ErrorReply(moved("{blocked}", 2)));
+        } finally {
+            groups.move("{blocked}", 1);
         }
     }
 
@@ -352,7 +364,7 @@ class MovedShardTest {
     @Test
     void keysAreFoundInSubcommandsAndAfterAnyGroupName() {
         groups.move("{l1}", 2);
-        assertThat(groups.call(1, "OBJECT", "ENCODING", "{l1}key")).asString().startsWith("MOVED");
+        assertThat(groups.call(1, "OBJECT", "ENCODING", "{l1}key")).isEqualTo(moved("{l1}key", 2));
         assertThat(groups.call(1, "XREADGROUP", "GROUP", "streams", "c", "STREAMS", "{l1}room", ">"))
                 .isEqualTo(moved("{l1}room", 2));
     }
