@@ -30,6 +30,9 @@ public final class FeatureLevel {
 
     private volatile int level = 1;
 
+    /** See {@link #confirm}. */
+    private volatile int confirmed;
+
     FeatureLevel(Records records) {
         this.records = records;
     }
@@ -45,7 +48,7 @@ public final class FeatureLevel {
      * @throws SynapException FEATURE_NOT_READY if this is a member of a cluster, and another one may not understand it
      */
     public void use(int wanted, boolean isMember) {
-        if (allows(wanted)) {
+        if (allows(wanted) || wanted <= confirmed) {
             return;
         }
         if (isMember) {
@@ -62,6 +65,11 @@ public final class FeatureLevel {
     /** For a server without a cluster. Until it stores something of a higher level, an earlier version can still open its data. */
     public synchronized void raiseAtFirstUse() {
         asked = 0;
+    }
+
+    /** Lets a leader {@link #use} a level that all members have confirmed, while its {@link #raise} is being committed. */
+    public void confirm(int understood) {
+        confirmed = understood;
     }
 
     /** The present level. */
