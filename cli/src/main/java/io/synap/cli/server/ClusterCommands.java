@@ -28,12 +28,15 @@ public final class ClusterCommands {
         cluster.command(
                         "drain",
                         "Let another member lead, for example before the server of the leader is stopped for long.",
-                        NODE)
+                        Parameter.text(
+                                "[NODE]", "node", "The member's name, such as n1. Default with --to: the leader."),
+                        Parameter.text(
+                                "--to NAME", "to", "The voter that takes over. Default: the most up-to-date one."))
                 .calls(
                         "cluster.drain",
                         done(result -> result.get("changed").flag()
                                 ? "another member leads"
-                                : "it does not lead, so there is nothing to do"));
+                                : "the leader need not change, so there is nothing to do"));
         cluster.command(
                         "remove",
                         "Remove a member, whose server then stops. Its data stays in its folder; the others continue.",

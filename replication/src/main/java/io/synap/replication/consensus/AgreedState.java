@@ -202,7 +202,11 @@ final class AgreedState extends BaseStateMachine {
         String text = request.getContent().toStringUtf8();
         if (text.startsWith(Group.HAND_OVER)) {
             long client = Long.parseLong(text.substring(Group.HAND_OVER.length()));
-            return office.handOver(client).thenApply(done -> Message.EMPTY);
+            return office.handOver(client, "").thenApply(done -> Message.EMPTY);
+        }
+        if (text.startsWith(Group.TRANSFER_TO)) {
+            String[] words = text.substring(Group.TRANSFER_TO.length()).split(" ", 2);
+            return office.handOver(Long.parseLong(words[1]), words[0]).thenApply(done -> Message.EMPTY);
         }
         if (text.startsWith(Group.DIFFERS)) {
             String[] words = text.substring(Group.DIFFERS.length()).split(" ", 3);

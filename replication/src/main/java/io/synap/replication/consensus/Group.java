@@ -25,7 +25,9 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.protocol.exceptions.TimeoutIOException;
 import org.apache.ratis.retry.RetryPolicies;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.util.ProtoUtils;
 import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +68,9 @@ public final class Group {
     private static final Logger LOG = LoggerFactory.getLogger(Group.class);
     /** Begins the request to hand over the leadership; the number of the client follows. */
     static final String HAND_OVER = "hand over ";
+
+    /** As {@link #HAND_OVER}, with the successor first. A version that does not know it responds with its {@link Standing}. */
+    static final String TRANSFER_TO = "transfer to ";
 
     /** Begins the question of a member whose data differs; the term, the number of the entry, and its name follow. */
     static final String DIFFERS = "differs ";
@@ -206,6 +211,19 @@ public final class Group {
      */
     public void handOver(String name, long client) throws IOException {
         var _ = ask(name, Message.valueOf(HAND_OVER + client), CHANGE_TIME_MAX);
+    }
+
+    /** As {@link #handOver(String, long)}, to one voter. */
+    public void handOver(String name, long client, String successor) throws IOException {
+        if (!ask(name, Message.valueOf(TRANSFER_TO + successor + " " + client), CHANGE_TIME_MAX)
+                .isEmpty()) {
+            throw new IOException("the version of " + name + " cannot choose its successor; drain it without one");
+        }
+    }
+
+    /** Whether an RPC has timed out or lost its connection, so that the member can have executed it. */
+    public static boolean isUnanswered(IOException failure) {
+        return failure instanceof TimeoutIOException || failure.getCause() instanceof StatusRuntimeException;
     }
 
     /**

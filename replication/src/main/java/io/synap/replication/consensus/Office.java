@@ -19,8 +19,9 @@ public interface Office {
      * Another member shall lead instead of this one. Completes when it does, or at once if this member does not lead.
      *
      * @param client the connection of the client of this member that wants it; 0 for none
+     * @param successor empty for any voter
      */
-    CompletableFuture<Void> handOver(long client);
+    CompletableFuture<Void> handOver(long client, String successor);
 
     /** This member leads, and has not reached another one for some time. */
     void misses(String member);

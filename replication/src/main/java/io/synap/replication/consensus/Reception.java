@@ -66,8 +66,8 @@ final class Reception implements Office {
     }
 
     @Override
-    public CompletableFuture<Void> handOver(long client) {
-        return office.handOver(client);
+    public CompletableFuture<Void> handOver(long client, String successor) {
+        return office.handOver(client, successor);
     }
 
     @Override

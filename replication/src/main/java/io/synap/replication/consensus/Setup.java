@@ -36,20 +36,26 @@ public record Setup(String version, int levelMax, int level, Map<String, String>
         List<String> all = new ArrayList<>();
         new TreeMap<>(limits).forEach((name, value) -> {
             String its = other.limits.getOrDefault(name, value);
-            if (!value.equals(its) && !(name.equals(MEMORY) && isSimilar(value, its))) {
+            if (!value.equals(its) && !(name.equals(MEMORY) && isSimilar(memoryBytesMax(), other.memoryBytesMax()))) {
                 all.add(name + ": " + value + " instead of " + its);
             }
         });
         return all;
     }
 
-    private static boolean isSimilar(String one, String other) {
-        double ratio = megabytes(one) / megabytes(other);
-        return ratio < MEMORY_RATIO_MAX && ratio > 1 / MEMORY_RATIO_MAX;
+    /** The {@code memory.max}, rounded down to megabytes; the maximum if there is none. */
+    public long memoryBytesMax() {
+        long megabytes = Long.parseLong(limits.getOrDefault(MEMORY, "0").replace(MEGABYTES, ""));
+        return megabytes == 0 ? Long.MAX_VALUE : megabytes << 20;
     }
 
-    private static double megabytes(String memory) {
-        return Double.parseDouble(memory.replace(MEGABYTES, ""));
+    /** Whether one size exceeds another by more than the limits of equal machines differ. */
+    public static boolean isMoreMemory(long bytes, long thanBytes) {
+        return bytes >= thanBytes * MEMORY_RATIO_MAX;
+    }
+
+    private static boolean isSimilar(long one, long other) {
+        return !isMoreMemory(one, other) && !isMoreMemory(other, one);
     }
 
     String print() {

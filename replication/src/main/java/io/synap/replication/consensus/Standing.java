@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param pass what requests carry that another member passes on to it; without spaces
  * @param time its time, which that of the leader replaces
  * @param replicationPort where it sends copies of its data; 0 if it does not
+ * @param requiresPass whether a copy needs the pass as its replication secret
  * @param place a directory with all operations up to the sequences contains everything up to this place; null if nothing was agreed
  *     on yet
  */
@@ -18,12 +19,13 @@ public record Standing(
         ClientPorts clients,
         String pass,
         int replicationPort,
+        boolean requiresPass,
         ClusterTime time,
         @Nullable Place place,
         SequenceVector sequences,
         Setup setup) {
     String print() {
-        return "%d %d %s %d %s %d %d %d %b\n%s\n%s"
+        return "%d %d %s %d %s %d %d %d %b %b\n%s\n%s"
                 .formatted(
                         clients.http(),
                         clients.resp(),
@@ -34,6 +36,7 @@ public record Standing(
                         time.wallAheadMillis(),
                         time.shownAheadMillis(),
                         time.guessed(),
+                        requiresPass,
                         place == null ? "" : place.print(),
                         setup.print());
     }
@@ -50,6 +53,7 @@ public record Standing(
                 new ClientPorts(Integer.parseInt(words[0]), Integer.parseInt(words[1])),
                 words[2],
                 Integer.parseInt(words[3]),
+                words.length > 9 && Boolean.parseBoolean(words[9]),
                 new ClusterTime(
                         Long.parseLong(words[5]),
                         Long.parseLong(words[6]),

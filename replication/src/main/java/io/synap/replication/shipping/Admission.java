@@ -36,6 +36,10 @@ final class Admission {
     /** @param challenge the random bytes that the replica was sent */
     Decision decide(Message.Hello hello, byte[] challenge, Link link) throws IOException {
         if (!options.secret().proves(hello.proof(), "replica", challenge, hello.nonce())) {
+            if (options.secret().isPass()) {
+                // A member learns the token within seconds.
+                return new Refused(false, Secret.REQUIRED);
+            }
             return new Refused(
                     true, "the secret differs from the primary's; both need the same replication.secret_file");
         }

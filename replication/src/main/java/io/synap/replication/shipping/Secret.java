@@ -3,6 +3,7 @@ package io.synap.replication.shipping;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.util.function.Supplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -11,20 +12,39 @@ import javax.crypto.spec.SecretKeySpec;
  * the secret itself is never sent. Thread-safe.
  */
 public final class Secret {
+    /** Why a server with accounts and without a secret refuses a replica. */
+    public static final String REQUIRED =
+            "it has accounts, so replicas need a secret: set the same replication.secret_file for both";
+
     private static final String ALGORITHM = "HmacSHA256";
 
-    private final SecretKeySpec key;
+    private final Supplier<String> text;
+    private final boolean isPass;
 
     /** @param text can be empty, for servers that only programs on the same machine can reach */
     public Secret(String text) {
-        key = new SecretKeySpec(("synap " + text).getBytes(StandardCharsets.UTF_8), ALGORITHM);
+        this(() -> text, false);
+    }
+
+    private Secret(Supplier<String> text, boolean isPass) {
+        this.text = text;
+        this.isPass = isPass;
+    }
+
+    /** This secret; if it is empty, the token that the members of a cluster get from each other by RPC. */
+    public Secret orPass(Supplier<String> pass) {
+        return text.get().isEmpty() ? new Secret(pass, true) : this;
+    }
+
+    boolean isPass() {
+        return isPass;
     }
 
     /** Bytes that only those can know who know the secret. */
     public byte[] proof(String role, byte[] first, byte[] second) {
         try {
             Mac mac = Mac.getInstance(ALGORITHM);
-            mac.init(key);
+            mac.init(new SecretKeySpec(("synap " + text.get()).getBytes(StandardCharsets.UTF_8), ALGORITHM));
             mac.update(role.getBytes(StandardCharsets.US_ASCII));
             mac.update(first);
             return mac.doFinal(second);

@@ -17,7 +17,7 @@ class SilentOffice implements Office {
     public void deposed() {}
 
     @Override
-    public CompletableFuture<Void> handOver(long client) {
+    public CompletableFuture<Void> handOver(long client, String successor) {
         return CompletableFuture.completedFuture(null);
     }
 

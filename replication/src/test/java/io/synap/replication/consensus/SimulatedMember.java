@@ -221,6 +221,7 @@ final class SimulatedMember {
                 new ClientPorts(0, 0),
                 "",
                 0,
+                false,
                 new ClusterTime(0, 0, 0),
                 place,
                 log.sequences(),

@@ -24,6 +24,7 @@ final class StandingTest {
                 new ClientPorts(1, 2),
                 "pass",
                 3,
+                !hasPlace,
                 new ClusterTime(4, -5, 6, hasPlace),
                 hasPlace ? new Place(7, 8, 9, 10, SequenceVector.ZERO) : null,
                 SequenceVector.ZERO,

@@ -12,13 +12,12 @@ import io.synap.server.shards.GroupClients;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,14 +67,11 @@ public final class ClusterAdmin {
     public CompletionStage<Overview> status() {
         return aside(() -> {
             ClusterStatus status = group.status();
-            Map<String, Setup> setups = new ConcurrentHashMap<>();
-            try (ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor()) {
-                for (ClusterStatus.State each : status.members()) {
-                    if (each.answers()) {
-                        asking.execute(() -> ask(each.member().name(), setups));
-                    }
-                }
-            }
+            List<String> answering = status.members().stream()
+                    .filter(ClusterStatus.State::answers)
+                    .map(each -> each.member().name())
+                    .toList();
+            Map<String, Setup> setups = MemberSetups.fetch(group, answering);
             List<Spare> spares = spares(status);
             spares.forEach(each -> setups.put(each.member().name(), each.setup()));
             return new Overview(status.with(spares), setups);
@@ -98,33 +94,50 @@ public final class ClusterAdmin {
         return List.of();
     }
 
-    private void ask(String member, Map<String, Setup> setups) {
-        try {
-            setups.put(member, group.ask(member).setup());
-        } catch (IOException away) {
-            LOG.debug("{} does not answer", member, away);
-        }
-    }
-
     /**
      * Lets another member lead, if this one does.
      *
+     * @param member null for the leader, unless that is the successor
+     * @param successor null for any voter
      * @param client the connection that wants it; the others are closed
-     * @throws SynapException INVALID_ARGUMENT if there is no such member
+     * @throws SynapException INVALID_ARGUMENT if there is no such member or successor
      */
-    public CompletionStage<Boolean> drain(String member, long client) {
-        return aside(() -> {
+    public CompletionStage<Boolean> drain(@Nullable String member, @Nullable String successor, long client) {
+        if (Objects.equals(member, successor)) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT, "name the member to drain (node), another one to lead (to), or both");
+        }
+        return change(() -> {
             ClusterStatus status = group.status();
-            if (status.member(member).isEmpty() && isSpare(status, member)) {
+            if (successor != null
+                    && status.voters().stream().noneMatch(each -> each.name().equals(successor))) {
+                throw new SynapException(ErrorCode.INVALID_ARGUMENT, successor + " is not a voter of the cluster");
+            }
+            if (member != null && status.member(member).isEmpty() && !isSpare(status, member)) {
+                ensureMember(status, member);
+            }
+            String leader = status.leader();
+            if (member == null ? leader.equals(successor) : !leader.equals(member)) {
                 return false;
             }
-            ensureMember(status, member);
-            boolean leads = status.leader().equals(member);
-            if (leads) {
-                group.handOver(member, member.equals(self) ? client : 0);
+            if (leader.isEmpty()) {
+                throw new SynapException(ErrorCode.NO_LEADER);
             }
-            return leads;
+            transfer(leader, successor, leader.equals(self) ? client : 0);
+            return true;
         });
+    }
+
+    private void transfer(String leader, @Nullable String successor, long client) throws IOException {
+        if (successor == null) {
+            group.handOver(leader, client);
+            return;
+        }
+        group.handOver(leader, client, successor);
+        String elected = awaitOther(leader).leader();
+        if (!elected.equals(successor)) {
+            throw new IOException(elected + " has won the election instead of " + successor);
+        }
     }
 
     /**
@@ -134,7 +147,7 @@ public final class ClusterAdmin {
      * @throws SynapException INVALID_ARGUMENT if there is no such member; CLUSTER_REFUSED if the others could not continue alone
      */
     public CompletionStage<Boolean> remove(String member, long client) {
-        return aside(() -> {
+        return change(() -> {
             ClusterStatus status = group.status();
             ensureMember(status, member);
             List<ClusterStatus.State> rest = status.members().stream()
@@ -210,6 +223,24 @@ public final class ClusterAdmin {
     @FunctionalInterface
     private interface Work<T> {
         T run() throws IOException;
+    }
+
+    /** A change that the leader does not answer is not refused: it can still happen. */
+    private static CompletionStage<Boolean> change(Work<Boolean> work) {
+        return aside(() -> {
+            try {
+                return work.run();
+            } catch (IOException failed) {
+                if (!Group.isUnanswered(failed)) {
+                    throw failed;
+                }
+                LOG.warn("the leader has not answered a change of the cluster: {}", failed.getMessage());
+                throw new SynapException(
+                        ErrorCode.LEADER_LOST,
+                        "the leader has not answered, and the change can still happen; './synap cluster status' shows"
+                                + " it");
+            }
+        });
     }
 
     private static <T> CompletionStage<T> aside(Work<T> work) {

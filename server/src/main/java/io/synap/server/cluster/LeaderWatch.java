@@ -69,7 +69,7 @@ final class LeaderWatch implements Closeable {
         this.setup = setup;
         this.leadership = Objects.requireNonNull(node.leadership());
         this.self = group.member(leadership.self());
-        this.others = new OtherMembers(group, node, setup);
+        this.others = new OtherMembers(group, node, new MemberSetups(group, leadership.self(), setup));
         leadership.add(new Leadership.Server(self.name(), self.host(), ports, leadership.pass()));
     }
 

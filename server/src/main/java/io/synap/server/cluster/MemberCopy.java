@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +42,7 @@ public final class MemberCopy implements AutoCloseable {
     private final Stored stored;
     private final Seat seat;
     private final LeaderWatch leader;
+    private final Consumer<String> sourcePass;
     private final Runnable restart;
     private final CountDownLatch closing = new CountDownLatch(1);
     /** How often the member whose data is copied did not answer. Confined to the thread that copies, as the following. */
@@ -50,6 +52,7 @@ public final class MemberCopy implements AutoCloseable {
 
     /**
      * @param group as the configuration names it
+     * @param sourcePass receives the token that the copied member requires
      * @param restart lets the server start again as a member
      */
     public MemberCopy(
@@ -59,6 +62,7 @@ public final class MemberCopy implements AutoCloseable {
             Stored stored,
             Supplier<Setup> setup,
             ClientPorts ports,
+            Consumer<String> sourcePass,
             Runnable restart) {
         this.group = group;
         this.self = config.node();
@@ -66,6 +70,7 @@ public final class MemberCopy implements AutoCloseable {
         this.stored = stored;
         this.seat = seat(config, source());
         this.leader = new LeaderWatch(group, node, setup, ports);
+        this.sourcePass = sourcePass;
         this.restart = restart;
     }
 
@@ -150,6 +155,7 @@ public final class MemberCopy implements AutoCloseable {
                 Standing its = group.ask(each.name());
                 String address = each.host() + ":" + its.replicationPort();
                 if (address.equals(stored.following().primary())) {
+                    sourcePass.accept(its.requiresPass() ? its.pass() : "");
                     misses = 0;
                     return false;
                 }

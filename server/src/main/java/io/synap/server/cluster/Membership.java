@@ -15,15 +15,17 @@ import io.synap.replication.log.AgreedLog;
 import io.synap.replication.log.LogRoom;
 import io.synap.replication.shipping.ClientPorts;
 import io.synap.replication.shipping.Source;
+import io.synap.server.cluster.LeadershipTransfer.Reason;
+import io.synap.server.cluster.LeadershipTransfer.Request;
 import io.synap.server.config.ClusterConfig;
 import io.synap.server.node.Leadership;
 import io.synap.server.node.Node;
 import io.synap.server.node.Role;
+import io.synap.server.replica.Replication;
 import io.synap.server.replica.Stored;
 import io.synap.server.shards.GroupOffice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -36,7 +38,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,7 +49,7 @@ public final class Membership implements AutoCloseable {
      * What a membership needs from the rest of the server.
      *
      * @param setup what this member runs with
-     * @param replicationPort where other members can copy the data; 0 if they cannot
+     * @param replication sends copies of the data to other members
      * @param restart lets the server load its state again
      */
     public record Parts(
@@ -59,18 +60,18 @@ public final class Membership implements AutoCloseable {
             AgreedLog log,
             Supplier<Setup> setup,
             Supplier<ClientPorts> clientPorts,
-            IntSupplier replicationPort,
+            Replication replication,
             Runnable restart) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
     private static final long ASK_AGAIN_MILLIS = 100;
     private static final int ASK_PAUSES_MAX = 20;
-    private static final long AGREE_MILLIS_MAX = 1_000;
     private static final long LEADER_CHECK_MILLIS = 500;
 
     private static final long STOP_MILLIS_MAX = 5_000;
     private static final long SUCCESSOR_MILLIS_MAX = 2_000;
     private static final long YIELD_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long MEMORY_YIELD_PAUSE_SECONDS = 3;
 
     private final Parts parts;
     private final Node node;
@@ -81,14 +82,17 @@ public final class Membership implements AutoCloseable {
             Thread.ofVirtual().name("synap-membership").factory());
 
     private final Comparison comparison;
+    private final MemberSetups setups;
     private final OtherMembers others;
+    private final LeadershipTransfer transfer;
     private final GroupOffice groups;
     private final LongAdder leaderChanges = new LongAdder();
-    /** Whether this server has operations that may not be agreed on. Confined to the thread of the changes. */
-    private boolean leads;
 
     /** When this server last tried to hand over because of its disk. Confined to the thread that checks the leader. */
     private long yieldedNanos = System.nanoTime() - YIELD_PAUSE_NANOS;
+
+    /** The last attempt to hand over for lack of memory, with the pause after it. Confined to the same thread. */
+    private CompletableFuture<Void> memoryYield = CompletableFuture.completedFuture(null);
 
     private volatile @Nullable Consensus consensus;
     private final CountDownLatch closing = new CountDownLatch(1);
@@ -102,7 +106,9 @@ public final class Membership implements AutoCloseable {
         this.leadership = Objects.requireNonNull(node.leadership());
         this.comparison =
                 new Comparison(parts.group(), node, log, leadership, member -> change(() -> copy(member, true)));
-        this.others = new OtherMembers(parts.group(), node, parts.setup());
+        this.setups = new MemberSetups(parts.group(), leadership.self(), parts.setup());
+        this.others = new OtherMembers(parts.group(), node, setups);
+        this.transfer = new LeadershipTransfer(node, log, setups);
         this.groups = new GroupOffice(node, parts.group(), source().log());
     }
 
@@ -147,6 +153,7 @@ public final class Membership implements AutoCloseable {
                 if (status != null) {
                     status.members().forEach(this::noteAnswer);
                     yieldIfFull(status);
+                    yieldIfTooSmall();
                 }
             }
         } catch (InterruptedException stopping) {
@@ -164,10 +171,28 @@ public final class Membership implements AutoCloseable {
         }
         yieldedNanos = System.nanoTime();
         LOG.warn("the disk of this server is full, so it lets another member lead");
-        var _ = handOverAside(0).exceptionally(failed -> {
+        var _ = handOverAside(new Request(Reason.DRAIN)).exceptionally(failed -> {
             LOG.warn("this server still leads: {}", failed.getMessage());
             return null;
         });
+    }
+
+    private void yieldIfTooSmall() {
+        if (node.role() != Role.PRIMARY || !node.budget().isEvictionSuspended()) {
+            return;
+        }
+        if (!isTooSmall()) {
+            LOG.info("memory.policy applies again");
+            node.budget().suspendEviction(false);
+        } else if (memoryYield.isDone()) {
+            memoryYield = handOverAside(new Request(Reason.OUT_OF_MEMORY))
+                    .exceptionallyAsync(
+                            failed -> {
+                                LOG.debug("this server still leads", failed);
+                                return null;
+                            },
+                            CompletableFuture.delayedExecutor(MEMORY_YIELD_PAUSE_SECONDS, TimeUnit.SECONDS));
+        }
     }
 
     private void noteAnswer(ClusterStatus.State member) {
@@ -215,7 +240,8 @@ public final class Membership implements AutoCloseable {
         return new Standing(
                 parts.clientPorts().get(),
                 leadership.pass(),
-                parts.replicationPort().getAsInt(),
+                parts.replication().port(),
+                parts.replication().requiresPass(),
                 node.time().told(),
                 place,
                 log.sequences(),
@@ -226,7 +252,7 @@ public final class Membership implements AutoCloseable {
     public void close() throws IOException {
         try {
             boolean led = node.role() == Role.PRIMARY;
-            handOverAside(0).get(STOP_MILLIS_MAX, TimeUnit.MILLISECONDS);
+            handOverAside(new Request(Reason.SHUTDOWN)).get(STOP_MILLIS_MAX, TimeUnit.MILLISECONDS);
             // Clients that lose this server ask the others for the leader at once, and only a few times.
             long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SUCCESSOR_MILLIS_MAX);
             while (led && leadership.otherLeader() == null && System.nanoTime() - deadline < 0) {
@@ -256,11 +282,14 @@ public final class Membership implements AutoCloseable {
         }
     }
 
-    private CompletableFuture<Void> handOverAside(long spared) {
+    private CompletableFuture<Void> handOverAside(Request request) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         change(() -> {
             try {
-                handOver(spared);
+                Consensus open = consensus;
+                if (open != null && node.role() == Role.PRIMARY) {
+                    transfer.run(open, request);
+                }
                 done.complete(null);
             } catch (IOException | RuntimeException failed) {
                 done.completeExceptionally(failed);
@@ -280,56 +309,31 @@ public final class Membership implements AutoCloseable {
         } else if (open != null && node.role() == Role.REPLICA) {
             LOG.info("this server leads the cluster, in term {}", term);
             log.lead(term, open);
-            leads = true;
             // Others can only join when something was agreed on.
             var _ = log.proof();
             node.follows(null);
+            setups.forgetRemoved();
+            node.budget().suspendEviction(isTooSmall());
+            if (node.budget().isEvictionSuspended()) {
+                LOG.warn("the data exceeds the memory.max of this server, so it refuses writes that need memory until a"
+                        + " larger member takes over; raise memory.max, or delete data");
+            }
             try {
                 others.lead();
+                int level = others.levelAtElection();
+                node.featureLevel().confirm(level);
                 node.become(Role.PRIMARY);
+                others.raiseLevel(level);
             } catch (IOException failed) {
                 log.depose(failed);
             }
         }
     }
 
-    /**
-     * Lets another member lead, without anything to load afterwards. Clients wait for some milliseconds, and have to connect again.
-     *
-     * @param spared the client that gets an answer afterwards; 0 for none
-     */
-    private void handOver(long spared) throws IOException, InterruptedException {
-        Consensus open = consensus;
-        if (open == null || !leads || node.role() != Role.PRIMARY) {
-            return;
-        }
-        ClusterStatus status = open.status();
-        List<String> successors = status.successors();
-        if (successors.isEmpty()) {
-            throw new IOException("no other member can lead now; './synap cluster status' shows them");
-        }
-        long begin = System.nanoTime();
-        node.become(Role.LOADING);
-        boolean agreed = log.resign(AGREE_MILLIS_MAX);
-        if (agreed) {
-            var _ = node.clients().disconnect(client -> client.id() != spared);
-            for (String successor : successors) {
-                if (open.handOver(successor)) {
-                    leads = false;
-                    log.follow();
-                    node.become(Role.REPLICA);
-                    LOG.info(
-                            "{} leads the cluster instead of this server, which did not write for {} ms",
-                            successor,
-                            TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
-                    return;
-                }
-            }
-            log.lead(status.term(), open);
-        }
-        node.become(Role.REPLICA);
-        node.become(Role.PRIMARY);
-        throw new IOException(agreed ? "no other member takes over" : "the members do not agree in time");
+    /** Whether this member has more data than its limit allows, and would evict what a larger member can hold. */
+    private boolean isTooSmall() {
+        return node.budget().freeBytes() < 0
+                && setups.isFromLargerMember(node.budget().usedBytes());
     }
 
     private void resign(Throwable reason) {
@@ -415,8 +419,8 @@ public final class Membership implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Void> handOver(long client) {
-            return handOverAside(client);
+        public CompletableFuture<Void> handOver(long client, String successor) {
+            return handOverAside(new Request(Reason.DRAIN, successor, client));
         }
 
         @Override

@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,17 +43,16 @@ final class OtherMembers implements AutoCloseable {
 
     private final Group group;
     private final Node node;
-    private final Supplier<Setup> setup;
+    private final MemberSetups setups;
     private final Leadership leadership;
     private final CountDownLatch closing = new CountDownLatch(1);
     /** The last that were logged. */
     private volatile List<String> differences = List.of();
 
-    /** @param setup that of this member */
-    OtherMembers(Group group, Node node, Supplier<Setup> setup) {
+    OtherMembers(Group group, Node node, MemberSetups setups) {
         this.group = group;
         this.node = node;
-        this.setup = setup;
+        this.setups = setups;
         this.leadership = Objects.requireNonNull(node.leadership());
     }
 
@@ -81,7 +79,7 @@ final class OtherMembers implements AutoCloseable {
         Map<String, Leadership.Server> running = new HashMap<>();
         for (Member each : others) {
             try {
-                Standing answer = group.ask(each.name());
+                Standing answer = setups.ask(each.name());
                 running.put(
                         each.name(), new Leadership.Server(each.name(), each.host(), answer.clients(), answer.pass()));
             } catch (IOException | IllegalArgumentException awayOrRemoved) {
@@ -99,7 +97,7 @@ final class OtherMembers implements AutoCloseable {
                 Leadership.Server leader = leadership.leader();
                 try {
                     if (leadership.isLeader(leadership.self())) {
-                        raiseLevel();
+                        raiseLevel(commonLevel());
                     } else if (leader != null && round == 0) {
                         compare(ask(leader.name()).setup(), leader.name());
                     }
@@ -117,7 +115,7 @@ final class OtherMembers implements AutoCloseable {
     /** Asks the leader about itself, and takes over its time. */
     Standing ask(String leader) throws IOException {
         long begin = System.nanoTime();
-        Standing answer = group.ask(leader);
+        Standing answer = setups.ask(leader);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + 1;
         if (answer.time().guessed()) {
             throw new IOException(leader + " does not know the time of the cluster yet");
@@ -159,7 +157,7 @@ final class OtherMembers implements AutoCloseable {
 
     /** Commands that the leader accepts are executed by all, whatever their limits are. Another leader could refuse them. */
     private void compare(Setup leader, String name) {
-        List<String> present = setup.get().differences(leader);
+        List<String> present = setups.own().differences(leader);
         if (!present.equals(differences)) {
             differences = present;
             if (!present.isEmpty()) {
@@ -172,18 +170,40 @@ final class OtherMembers implements AutoCloseable {
         }
     }
 
-    private void raiseLevel() throws IOException {
+    /**
+     * The feature level that this member can use from its first command as the leader. It waits for members that are starting, so a
+     * cluster of one version refuses nothing. A failover during an upgrade does not wait.
+     */
+    int levelAtElection() {
+        long deadline = System.nanoTime() + STARTING_NANOS_MAX;
+        while (!setups.isAnyBelow(FeatureLevel.MAX) && System.nanoTime() - deadline < 0 && closing.getCount() > 0) {
+            try {
+                return commonLevel();
+            } catch (IOException notYet) {
+                LOG.debug("a member does not tell its feature level", notYet);
+                LockSupport.parkNanos(AGAIN_NANOS);
+            }
+        }
+        return node.featureLevel().get();
+    }
+
+    /** The highest feature level that all members and spares understand. */
+    private int commonLevel() throws IOException {
         int level = FeatureLevel.MAX;
         if (node.featureLevel().allows(level)) {
-            return;
+            return level;
         }
-        for (Member each : group.others(leadership.self())) {
-            level = Math.min(level, group.ask(each.name()).setup().levelMax());
+        for (String name : setups.otherNames()) {
+            level = Math.min(level, setups.ask(name).setup().levelMax());
         }
         for (Spare each : group.spares(leadership.self())) {
             level = Math.min(level, each.setup().levelMax());
         }
-        if (!node.featureLevel().allows(level)) {
+        return level;
+    }
+
+    void raiseLevel(int level) {
+        if (!node.isBehindLeader() && !node.featureLevel().allows(level)) {
             LOG.info("all members understand feature level {}; earlier versions cannot join from here on", level);
             node.featureLevel().raise(level);
         }

@@ -128,7 +128,7 @@ final class ServerCatalogue {
                         .answers("node:string leader:string term:integer feature_level:integer members:array")
                         .onAll(),
                 named(Permission.ADMIN, "cluster.drain", "Lets another member lead instead of this one.")
-                        .takes("node:string")
+                        .takes("node?:string to?:string")
                         .answers("changed:boolean"),
                 named(Permission.ADMIN, "cluster.remove", "Removes a member from the cluster.")
                         .takes("node:string")

@@ -108,6 +108,7 @@ public final class ClusterWiring {
                     storage,
                     () -> setup(storage.node(), limits),
                     ports.get(),
+                    copies::sourcePass,
                     restart);
             copy.start();
             // It copies the data of a member that has a leader.
@@ -122,7 +123,7 @@ public final class ClusterWiring {
                 agreed,
                 () -> setup(storage.node(), limits),
                 ports,
-                copies::port,
+                copies,
                 restart));
         features.connect(membership.groups());
         membership.start();

@@ -33,9 +33,7 @@ final class ReplicationWiring {
             throws IOException {
         // First, because nothing closes the event loop if this fails.
         Secret secret = secret(config.replication());
-        // The members of a cluster trust each other's machines, or show certificates.
-        boolean unprotected =
-                config.auth().enabled() && !config.cluster().enabled() && !hasSecret(config.replication());
+        boolean unprotected = config.auth().enabled() && !hasSecret(config.replication());
         return new Replication(new Replication.Parts(
                 EventLoops.startForReplicas(config.server()),
                 storage.node(),

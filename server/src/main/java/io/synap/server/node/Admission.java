@@ -231,7 +231,7 @@ final class Admission {
         if (fits(need, ofKeys)) {
             return false;
         }
-        if ((!ofKeys && need > familiesFree) || need - free > node.engine().evictableBytes(budget.policy())) {
+        if ((!ofKeys && need > familiesFree) || need - free > node.engine().evictableBytes(budget.effectivePolicy())) {
             if (unit.written == 0 || unit.overdraft + need > OVERDRAFT_BYTES_MAX) {
                 return false;
             }

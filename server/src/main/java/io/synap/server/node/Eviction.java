@@ -50,7 +50,7 @@ final class Eviction {
      * @param spared a key that is not evicted; 0 for none
      */
     boolean makeRoom(long need, long free, long spared, int sparedLength, Access access) {
-        EvictionPolicy policy = budget.policy();
+        EvictionPolicy policy = budget.effectivePolicy();
         if (need - free > evictableBytes(policy, spared, sparedLength, access)) {
             return false;
         }

@@ -9,6 +9,7 @@ public final class MemoryBudget {
     private volatile long maxBytes;
     private volatile EvictionPolicy policy;
     private volatile int familiesPercentMax = 100;
+    private volatile boolean evictionSuspended;
 
     /** A maximum of 0 means none. */
     public MemoryBudget(LongSupplier used, long maxBytes, EvictionPolicy policy) {
@@ -27,6 +28,19 @@ public final class MemoryBudget {
 
     public EvictionPolicy policy() {
         return policy;
+    }
+
+    /** While eviction is suspended, writes above the maximum are refused whatever the policy is. */
+    public void suspendEviction(boolean suspended) {
+        evictionSuspended = suspended;
+    }
+
+    public boolean isEvictionSuspended() {
+        return evictionSuspended;
+    }
+
+    EvictionPolicy effectivePolicy() {
+        return evictionSuspended ? EvictionPolicy.NOEVICTION : policy;
     }
 
     public void change(long newMaxBytes, EvictionPolicy newPolicy) {
@@ -50,7 +64,7 @@ public final class MemoryBudget {
     }
 
     /** The free size; negative above the maximum. */
-    long freeBytes() {
+    public long freeBytes() {
         long max = maxBytes;
         return max == 0 ? Long.MAX_VALUE : max - used.getAsLong();
     }

@@ -155,10 +155,26 @@ public final class Node {
      * @throws IllegalStateException if the node cannot take this role
      */
     public void become(Role next) {
+        become(next, newAccess());
+    }
+
+    /** As {@link #become(Role)}, but returns false instead of waiting for a long script. */
+    public boolean tryBecome(Role next) {
+        Access access = newAccess();
+        access.isPatient = false;
+        try {
+            become(next, access);
+            return true;
+        } catch (ShardBusyException heldByScript) {
+            return false;
+        }
+    }
+
+    private void become(Role next, Access access) {
         OperationWriter writer = new OperationWriter();
         try {
             long renewal = next == Role.PRIMARY ? TopicCodec.encode(new TopicOperation.ResumeSessions(), writer) : 0;
-            newAccess().changeAll(() -> role.set(next), renewal);
+            access.changeAll(() -> role.set(next), renewal);
         } finally {
             // The operation is in the writer's memory, which is released when the writer is unreachable.
             Reference.reachabilityFence(writer);

@@ -3,9 +3,11 @@ package io.synap.server.replica;
 import io.synap.replication.shipping.PrimaryOptions;
 import io.synap.replication.shipping.ReplicaFeed;
 import io.synap.replication.shipping.Replicas;
+import io.synap.replication.shipping.Secret;
 import io.synap.replication.shipping.Source;
 import io.synap.replication.shipping.Timing;
 import io.synap.server.config.ReplicationConfig;
+import io.synap.server.node.Leadership;
 import io.synap.server.node.Role;
 import io.synap.server.socket.FreePorts;
 import io.vertx.core.net.NetServer;
@@ -122,8 +124,8 @@ final class ReplicaListener {
         if (source == null) {
             return "it stores nothing, and replicas need its log: set persistence.enabled there";
         }
-        if (parts.needsSecret().getAsBoolean()) {
-            return "it has accounts, so replicas need a secret: set the same replication.secret_file for both";
+        if (parts.node().leadership() == null && parts.needsSecret().getAsBoolean()) {
+            return Secret.REQUIRED;
         }
         if (parts.node().role() == Role.LOADING) {
             return "it is still receiving its own data";
@@ -135,8 +137,11 @@ final class ReplicaListener {
     }
 
     private PrimaryOptions options() {
+        Leadership member = parts.node().leadership();
         return new PrimaryOptions(
-                parts.secret(),
+                member != null && parts.needsSecret().getAsBoolean()
+                        ? parts.secret().orPass(member::pass)
+                        : parts.secret(),
                 () -> parts.config().get().bytesPerSecondMax(),
                 () -> parts.node().role() != Role.PRIMARY,
                 path,

@@ -81,6 +81,8 @@ public final class Replication implements ReplicationAdmin {
     /** Changed under the lock of this object, which is held while links end; their threads read it. */
     private volatile @Nullable PrimaryLink primary;
 
+    private volatile String sourcePass = "";
+
     /** Guarded by this. */
     private boolean closed;
 
@@ -108,7 +110,7 @@ public final class Replication implements ReplicationAdmin {
 
     private ReplicaOptions options(Following following, Runnable wake) {
         return new ReplicaOptions(
-                parts.secret(),
+                parts.secret().orPass(() -> sourcePass),
                 parts.config().get().name().orElseGet(() -> hostName() + ":" + listener.port()),
                 parts.clientPorts().get(),
                 self,
@@ -171,6 +173,16 @@ public final class Replication implements ReplicationAdmin {
     /** The port for replicas; 0 if there is none. */
     public int port() {
         return listener.port();
+    }
+
+    /** Whether only the members of the cluster can copy the data, see {@link Secret#orPass}. */
+    public boolean requiresPass() {
+        return parts.needsSecret().getAsBoolean();
+    }
+
+    /** Sets the token that the member requires whose data this server copies; empty for none. */
+    public void sourcePass(String pass) {
+        sourcePass = pass;
     }
 
     /** The replicas; null without persistence. */

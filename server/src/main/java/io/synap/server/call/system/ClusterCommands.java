@@ -41,8 +41,9 @@ final class ClusterCommands {
 
     /** Lets another member lead. */
     private void drain(CommandCall call) {
-        String member = call.payload().text("node");
-        answer(call, admin.cluster().drain(member, call.clientId()));
+        String member = call.payload().textOrNull("node");
+        String successor = call.payload().textOrNull("to");
+        answer(call, admin.cluster().drain(member, successor, call.clientId()));
     }
 
     /** Removes a member. */

@@ -1,0 +1,145 @@
+package io.synap.server.cluster;
+
+import io.synap.replication.consensus.ClusterStatus;
+import io.synap.replication.consensus.Consensus;
+import io.synap.replication.consensus.Setup;
+import io.synap.replication.log.AgreedLog;
+import io.synap.server.node.Node;
+import io.synap.server.node.Role;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets another voter lead, without anything to load afterwards. Confined to the thread that changes the role. Clients wait for some
+ * milliseconds, and have to connect again.
+ */
+final class LeadershipTransfer {
+    /** Why the leadership is transferred, which decides how much memory the successor needs. */
+    enum Reason {
+        /** The successor must hold the data, or have about the limit of this member, as in a full cache. */
+        DRAIN,
+        /** As {@link #DRAIN} if there is such a voter. Otherwise any will do, because one would be elected anyway. */
+        SHUTDOWN,
+        /** The successor must hold the data, or have a higher limit, so that small members do not take turns. */
+        OUT_OF_MEMORY
+    }
+
+    /**
+     * One transfer.
+     *
+     * @param successor empty for the most up-to-date voter
+     * @param client the client that keeps its connection for the response; 0 for none
+     * @param deadlineNanos the transfer does not begin later, when its caller may have given up
+     */
+    record Request(Reason reason, String successor, long client, long deadlineNanos) {
+        Request(Reason reason, String successor, long client) {
+            this(reason, successor, client, System.nanoTime() + BEGIN_NANOS_MAX);
+        }
+
+        Request(Reason reason) {
+            this(reason, "", 0);
+        }
+
+        boolean isExpired() {
+            return System.nanoTime() - deadlineNanos > 0;
+        }
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
+    private static final long BEGIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long COMMIT_MILLIS_MAX = 1_000;
+
+    private final Node node;
+    private final AgreedLog log;
+    private final MemberSetups setups;
+
+    LeadershipTransfer(Node node, AgreedLog log, MemberSetups setups) {
+        this.node = node;
+        this.log = log;
+        this.setups = setups;
+    }
+
+    /** @throws IOException if this member still leads; the message has the reason */
+    void run(Consensus consensus, Request request) throws IOException, InterruptedException {
+        ClusterStatus status = consensus.status();
+        List<String> successors = successors(status, request);
+        stopWrites(request);
+        long begin = System.nanoTime();
+        boolean committed = log.resign(COMMIT_MILLIS_MAX);
+        if (committed) {
+            var _ = node.clients().disconnect(client -> client.id() != request.client());
+            for (String successor : successors) {
+                if (consensus.handOver(successor)) {
+                    log.follow();
+                    node.become(Role.REPLICA);
+                    LOG.info(
+                            "{} leads the cluster instead of this server, which did not write for {} ms",
+                            successor,
+                            TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
+                    return;
+                }
+            }
+            log.lead(status.term(), consensus);
+        }
+        node.become(Role.REPLICA);
+        node.become(Role.PRIMARY);
+        throw new IOException(committed ? "no other member takes over" : "the members do not agree in time");
+    }
+
+    private void stopWrites(Request request) throws IOException {
+        if (request.isExpired()) {
+            throw new IOException("the leader is busy, and has not begun the leadership transfer; retry later");
+        }
+        while (node.holds().isAnyHeld() || !node.tryBecome(Role.LOADING)) {
+            LockSupport.parkNanos(POLL_NANOS);
+            if (request.isExpired() || Thread.currentThread().isInterrupted()) {
+                throw new IOException("a script is running on the leader, which keeps its leadership; retry after the"
+                        + " script, or stop it with SCRIPT KILL");
+            }
+        }
+    }
+
+    private List<String> successors(ClusterStatus status, Request request) throws IOException {
+        List<String> voters = status.successors().stream()
+                .filter(name -> request.successor().isEmpty() || name.equals(request.successor()))
+                .toList();
+        if (voters.isEmpty()) {
+            throw new IOException(
+                    request.successor().isEmpty()
+                            ? "no other member can lead now; './synap cluster status' shows them"
+                            : request.successor() + " does not answer the leader");
+        }
+        Map<String, Setup> answers = setups.fetch(voters);
+        List<String> suitable = new ArrayList<>();
+        List<String> objections = new ArrayList<>();
+        for (String name : voters) {
+            Setup setup = answers.get(name);
+            if (setup == null) {
+                objections.add(name + " does not answer");
+            } else if (hasMemory(setup.memoryBytesMax(), request.reason())) {
+                suitable.add(name);
+            } else {
+                objections.add(name + " has a memory.max of " + (setup.memoryBytesMax() >> 20) + Setup.MEGABYTES);
+            }
+        }
+        if (suitable.isEmpty() && request.reason() != Reason.SHUTDOWN) {
+            throw new IOException("no successor can take over the "
+                    + Math.ceilDiv(node.budget().usedBytes(), 1 << 20) + Setup.MEGABYTES + " of data: "
+                    + String.join(", ", objections));
+        }
+        return suitable.isEmpty() ? voters : suitable;
+    }
+
+    private boolean hasMemory(long limit, Reason reason) {
+        long own = setups.own().memoryBytesMax();
+        return limit >= node.budget().usedBytes()
+                || (reason == Reason.OUT_OF_MEMORY ? Setup.isMoreMemory(limit, own) : !Setup.isMoreMemory(own, limit));
+    }
+}
