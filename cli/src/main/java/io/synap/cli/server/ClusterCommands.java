@@ -15,6 +15,8 @@ public final class ClusterCommands {
     private static final List<String> COLUMNS = List.of("name", "address", "role", "answers", "behind", "version");
 
     private static final Parameter<String> NODE = Parameter.text("NODE", "node", "The member's name, such as n1.");
+    private static final Parameter<String> TO =
+            Parameter.text("--to NAME", "to", "The voter that takes over. Default: the most up-to-date one.");
 
     private ClusterCommands() {}
 
@@ -30,13 +32,8 @@ public final class ClusterCommands {
                         "Let another member lead, for example before the server of the leader is stopped for long.",
                         Parameter.text(
                                 "[NODE]", "node", "The member's name, such as n1. Default with --to: the leader."),
-                        Parameter.text(
-                                "--to NAME", "to", "The voter that takes over. Default: the most up-to-date one."))
-                .calls(
-                        "cluster.drain",
-                        done(result -> result.get("changed").flag()
-                                ? "another member leads"
-                                : "the leader need not change, so there is nothing to do"));
+                        TO)
+                .calls("cluster.drain", ClusterCommands::printDrain);
         cluster.command(
                         "remove",
                         "Remove a member, whose server then stops. Its data stays in its folder; the others continue.",
@@ -44,6 +41,13 @@ public final class ClusterCommands {
                 .calls("cluster.remove", done(result -> "the server is no member of the cluster any more"));
         ShardCommands.addTo(cluster);
         return cluster;
+    }
+
+    private static int printDrain(Invocation run, Value result) {
+        String changed = run.find(TO).orElse("another member") + " leads";
+        String unchanged = run.find(TO).isPresent() ? "the leader need not change" : "it does not lead";
+        return done(result.get("changed").flag() ? changed : unchanged + ", so there is nothing to do")
+                .print(run, result);
     }
 
     /** Asks over HTTP, because a WebSocket opens only if there is a leader. */

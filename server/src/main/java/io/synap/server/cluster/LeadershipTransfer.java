@@ -95,7 +95,7 @@ final class LeadershipTransfer {
 
     private void stopWrites(Request request) throws IOException {
         if (request.isExpired()) {
-            throw new IOException("the leader is busy, and has not begun the leadership transfer; retry later");
+            throw new IOException("the leader is busy, and has not started the leadership transfer; retry later");
         }
         while (node.holds().isAnyHeld() || !node.tryBecome(Role.LOADING)) {
             LockSupport.parkNanos(POLL_NANOS);
