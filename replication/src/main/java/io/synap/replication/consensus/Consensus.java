@@ -119,7 +119,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         ensureFree(host, self.port());
         Reception reception = new Reception(office);
         AgreedState state = new AgreedState(group, log, data.files(), directory, replayer, reception, standing);
-        RaftServer.Builder builder = builder(group, self, host, directory, state)
+        RaftServer.Builder builder = builder(group, self, host, directory, state, new TermGuard(log::depose))
                 .setOption(id == null ? StartupOption.FORMAT : StartupOption.RECOVER);
         long last = -1;
         if (id != null) {
@@ -168,8 +168,9 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
     }
 
     private static RaftServer.Builder builder(
-            Group group, Member self, String host, Path directory, AgreedState state) {
+            Group group, Member self, String host, Path directory, AgreedState state, TermGuard guard) {
         Parameters parameters = group.parameters();
+        parameters.put(EntryTransport.GUARD, guard, TermGuard.class);
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters, (services, _) -> services.intercept(new Replies(state)));
         return RaftServer.newBuilder()
@@ -295,7 +296,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         }
     }
 
-    private static RaftProperties properties(Path directory, String host, Member own) {
+    static RaftProperties properties(Path directory, String host, Member own) {
         RaftProperties properties = new RaftProperties();
         RaftConfigKeys.Rpc.setType(properties, new EntryTransport());
         GrpcConfigKeys.Server.setHost(properties, host);

@@ -3,6 +3,7 @@ package io.synap.replication.consensus;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -12,10 +13,14 @@ import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * The gRPC transport of Ratis, which creates this class by its name. No state. While a member reads nothing, its leader polls the
- * connection. Ratis would do that as often as it may send entries: 5,000 times a second, for as long as the member is away.
+ * The gRPC transport of Ratis, with a {@link TermGuard}. Ratis creates this class by its name. No state.
+ *
+ * <p>While a member reads nothing, its leader polls the connection. Ratis would do that as often as it may send entries: 5,000 times a
+ * second, for as long as the member is away.
  */
 final class EntryTransport implements RpcType {
+    /** The parameter that has the guard. */
+    static final String GUARD = "synap.term-guard";
 
     @Override
     public String name() {
@@ -24,9 +29,16 @@ final class EntryTransport implements RpcType {
 
     @Override
     public RpcFactory newFactory(Parameters parameters) {
+        TermGuard guard = parameters.getNonNull(GUARD, TermGuard.class);
         return new GrpcFactory(parameters) {
             @Override
+            public GrpcServices newRaftServerRpc(RaftServer server) {
+                return super.newRaftServerRpc(guard.around(server));
+            }
+
+            @Override
             public LogAppender newLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo member) {
+                guard.ensureElected(server.getInfo().getCurrentTerm());
                 return new GrpcLogAppender(server, leader, member) {
                     // Only the polling uses this method.
                     @Override

@@ -16,6 +16,8 @@ import io.synap.replication.log.RecordBuilder;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -49,6 +51,9 @@ final class LocalMember extends SilentOffice implements AutoCloseable {
     /** The vote that it had then. */
     volatile String syncedVote = "";
 
+    /** Why it can take no further part. */
+    volatile @Nullable Throwable failure;
+
     private final TestNode node;
 
     LocalMember(List<Member> members, String name, Path folder) throws IOException {
@@ -67,6 +72,22 @@ final class LocalMember extends SilentOffice implements AutoCloseable {
                 this::replay,
                 this,
                 place -> SimulatedMember.standing(place, log));
+    }
+
+    static List<Member> threeOnFreePorts() throws IOException {
+        try (ServerSocket a = free();
+                ServerSocket b = free();
+                ServerSocket c = free()) {
+            return List.of(member("a", a), member("b", b), member("c", c));
+        }
+    }
+
+    private static ServerSocket free() throws IOException {
+        return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    }
+
+    private static Member member(String name, ServerSocket port) {
+        return new Member(name, "127.0.0.1:" + port.getLocalPort());
     }
 
     private FileStore watchedFiles() {
@@ -119,6 +140,11 @@ final class LocalMember extends SilentOffice implements AutoCloseable {
     @Override
     public void deposed() {
         term = 0;
+    }
+
+    @Override
+    public void failed(Throwable reason) {
+        failure = reason;
     }
 
     @Override

@@ -4,8 +4,6 @@ import static io.synap.replication.Conditions.awaitTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -17,16 +15,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How the term of a leader begins and ends, with three members and real elections. */
-@EnabledIfSystemProperty(
-        named = "synap.cluster",
-        matches = "all",
-        disabledReason = "it takes long; see CONTRIBUTING.md")
+@Tag("slow")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 final class TermsTest {
     private static final long WAIT_SECONDS = 20;
@@ -36,23 +31,10 @@ final class TermsTest {
 
     @BeforeEach
     void start(@TempDir Path folder) throws IOException {
-        List<Member> listed;
-        try (ServerSocket a = free();
-                ServerSocket b = free();
-                ServerSocket c = free()) {
-            listed = List.of(member("a", a), member("b", b), member("c", c));
-        }
+        List<Member> listed = LocalMember.threeOnFreePorts();
         for (Member each : listed) {
             members.add(new LocalMember(listed, each.name(), folder));
         }
-    }
-
-    private static ServerSocket free() throws IOException {
-        return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-    }
-
-    private static Member member(String name, ServerSocket port) {
-        return new Member(name, "127.0.0.1:" + port.getLocalPort());
     }
 
     @AfterEach
