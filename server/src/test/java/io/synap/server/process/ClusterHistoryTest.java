@@ -2,7 +2,6 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,6 +10,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * -Dsynap.seconds=N sets for how long, -Dsynap.seed=N the faults, and -Dsynap.confirm=lease how the leader reads. From a minute on,
  * members also lose their data, are removed and added again, and their clocks are set.
  */
-@LongClusterSuite
+@Tag("slow")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class ClusterHistoryTest {
     private static final long SECONDS = Long.getLong("synap.seconds", 8);
@@ -42,6 +42,9 @@ class ClusterHistoryTest {
     Path folder;
 
     private final List<WallClock> clocks = new ArrayList<>();
+    private final Registers registers = new Registers("");
+    private final Jobs jobs = new Jobs("");
+    private final Events events = new Events("");
     private volatile boolean over;
 
     @Test
@@ -68,13 +71,11 @@ class ClusterHistoryTest {
     private void disturb(ClusterProcesses members, @Nullable Hosts hosts) throws Exception {
         int leader = members.write("ready", "yes");
         members.awaitOnAll("ready", "yes");
-        Jobs.create(members, leader);
-        Events.create(members, leader);
+        jobs.create(members, leader);
+        events.create(members, leader);
         Countdown.create(members, leader);
         Countdown countdown = new Countdown();
-        Registers registers = new Registers();
-        Jobs jobs = new Jobs();
-        Events events = new Events();
+
         // Who only reads is never held up by a write that a leader without the others cannot confirm.
         List<ClusterLoad.Use> uses = List.of(
                 registers::use,
@@ -96,7 +97,7 @@ class ClusterHistoryTest {
             clients.add(Thread.ofVirtual().start(() -> use(members, each, random)));
         }
         int faults = new ClusterFaults(members, hosts, clocks, new Random(SEED)).disturb(SECONDS);
-        leader = members.write("ready", "again");
+        members.write("ready", "again");
         members.awaitOnAll("ready", "again");
         over = true;
         for (Thread each : clients) {
@@ -109,12 +110,11 @@ class ClusterHistoryTest {
                 registers.size(),
                 jobs.size(),
                 events.size());
-        try (RespClient client = members.connect(leader, 0)) {
-            for (ClusterLoad each : List.of(registers, jobs, events, countdown)) {
-                assertThat(each.verify(client)).as("-Dsynap.seed=%d", SEED).isEmpty();
-                assertThat(each.size()).isPositive();
-            }
-        }
+        List<ClusterLoad> loads = List.of(registers, jobs, events, countdown);
+        assertThat(loads).allMatch(each -> each.size() > 0);
+        assertThat(ClusterLoad.verify(members, loads))
+                .as("-Dsynap.seed=%d", SEED)
+                .isEmpty();
     }
 
     private void use(ClusterProcesses members, ClusterLoad.Use use, Random random) {

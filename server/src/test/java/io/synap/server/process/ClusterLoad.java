@@ -1,8 +1,11 @@
 package io.synap.server.process;
 
+import io.synap.server.Eventually;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.slf4j.LoggerFactory;
 
 /** What clients do with a cluster, and what must be true about it. Thread-safe. */
 interface ClusterLoad {
@@ -16,6 +19,27 @@ interface ClusterLoad {
     /** How many requests were answered. */
     int size();
 
-    /** What was not as it must be, when no client is left. */
+    /**
+     * The violations, when no client is left.
+     *
+     * @throws IOException if the member does not serve; the call can be repeated
+     */
     List<String> verify(RespClient leader) throws IOException;
+
+    /** The violations of all loads. A busy machine can cause an election at any time, so it continues with the next leader. */
+    static List<String> verify(ClusterProcesses members, List<ClusterLoad> loads) {
+        List<String> violations = new ArrayList<>();
+        for (ClusterLoad each : loads) {
+            Eventually.untilAskingRarely(() -> {
+                try (RespClient client = members.connect(members.awaitLeader(), 0)) {
+                    violations.addAll(each.verify(client));
+                    return true;
+                } catch (IOException failover) {
+                    LoggerFactory.getLogger(ClusterLoad.class).info("the check is repeated: {}", failover.toString());
+                    return false;
+                }
+            });
+        }
+        return violations;
+    }
 }

@@ -74,7 +74,7 @@ final class ClusterProcesses implements AutoCloseable {
         return new ClusterProcesses(folder, hosts, freePorts(), settings);
     }
 
-    private static List<Integer> freePorts() throws IOException {
+    static List<Integer> freePorts() throws IOException {
         List<ServerSocket> free = new ArrayList<>();
         for (int i = 0; i < 2 * COUNT_MAX; i++) {
             free.add(new ServerSocket(0));

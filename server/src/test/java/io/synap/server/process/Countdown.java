@@ -54,6 +54,9 @@ final class Countdown implements ClusterLoad {
 
     @Override
     public List<String> verify(RespClient leader) throws IOException {
-        return use(leader, new Random(0)) ? wrong : List.of("the time to live cannot be read");
+        if (!use(leader, new Random(0))) {
+            throw new IOException("the time to live cannot be read");
+        }
+        return wrong;
     }
 }

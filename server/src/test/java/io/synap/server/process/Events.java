@@ -12,16 +12,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** A room whose events must keep their offsets, which have no gaps. Thread-safe. */
 final class Events implements ClusterLoad {
-    private static final String ROOM = "events";
+
     private static final int PAGE = 100;
 
+    private final String room;
     private final AtomicInteger events = new AtomicInteger();
     // Guarded by this.
     private final SortedMap<Long, String> seen = new TreeMap<>();
     private final List<String> wrong = new ArrayList<>();
 
-    static void create(ClusterProcesses members, int leader) {
-        Object reply = members.call(leader, "SCREATE", ROOM);
+    Events(String prefix) {
+        room = prefix + "events";
+    }
+
+    void create(ClusterProcesses members, int leader) {
+        Object reply = members.call(leader, "SCREATE", room);
         if (!"OK".equals(reply)) {
             throw new IllegalStateException("refused: " + reply);
         }
@@ -31,8 +36,12 @@ final class Events implements ClusterLoad {
         if (random.nextInt(4) == 0) {
             return read(leader, Math.max(0, size() - random.nextInt(PAGE))) >= 0;
         }
+        return publish(leader);
+    }
+
+    boolean publish(RespClient leader) throws IOException {
         String event = "\"e" + events.incrementAndGet() + '"';
-        if (leader.call("SPUBLISH", ROOM, "e", event) instanceof Long offset) {
+        if (leader.call("SPUBLISH", room, "e", event) instanceof Long offset) {
             see(offset, event);
             return true;
         }
@@ -41,7 +50,7 @@ final class Events implements ClusterLoad {
 
     /** Returns how many events there were; -1 if the member refuses. */
     int read(RespClient member, long from) throws IOException {
-        Object reply = member.call("SREAD", ROOM, "reader", Long.toString(from), Integer.toString(PAGE));
+        Object reply = member.call("SREAD", room, "reader", Long.toString(from), Integer.toString(PAGE));
         if (reply instanceof ErrorReply || reply == null) {
             return -1;
         }
@@ -76,15 +85,27 @@ final class Events implements ClusterLoad {
 
     @Override
     public List<String> verify(RespClient leader) throws IOException {
+        if (!readAll(leader)) {
+            throw new IOException("the room cannot be read");
+        }
+        return violations();
+    }
+
+    synchronized List<String> violations() {
+        return List.copyOf(wrong);
+    }
+
+    /** Compares the whole room with what was seen, when no client is left; false if the member refuses. */
+    boolean readAll(RespClient leader) throws IOException {
         long next = 0;
         int count = read(leader, next);
         while (count > 0) {
             next += count;
             count = read(leader, next);
         }
-        if (!seen.isEmpty() && next != Objects.requireNonNull(seen.lastKey()) + 1) {
+        if (count == 0 && !seen.isEmpty() && next != Objects.requireNonNull(seen.lastKey()) + 1) {
             wrong.add("the room ends before offset " + next + ", but contained " + seen.lastKey());
         }
-        return wrong;
+        return count == 0;
     }
 }

@@ -47,6 +47,9 @@ class GroupsHistoryTest {
     Path folder;
 
     private final AtomicInteger moves = new AtomicInteger();
+    private final Registers registers = new Registers("");
+    private final Jobs jobs = new Jobs("");
+    private final Events events = new Events("");
     private volatile boolean over;
 
     @Test
@@ -54,8 +57,8 @@ class GroupsHistoryTest {
         try (ClusterProcesses first = new ClusterProcesses(Files.createDirectory(folder.resolve("1")));
                 ClusterProcesses second = new ClusterProcesses(Files.createDirectory(folder.resolve("2")))) {
             int leader = first.write("ready", "yes");
-            Jobs.create(first, leader);
-            Events.create(first, leader);
+            jobs.create(first, leader);
+            events.create(first, leader);
             Matcher member = Pattern.compile("n0@[^\"]+")
                     .matcher(second.http(second.awaitLeader(), "GET", "/cluster/groups", ""));
             assertThat(member.find()).isTrue();
@@ -67,9 +70,7 @@ class GroupsHistoryTest {
     }
 
     private void disturb(List<ClusterProcesses> groups) throws Exception {
-        Registers registers = new Registers();
-        Jobs jobs = new Jobs();
-        Events events = new Events();
+
         List<ClusterLoad.Use> uses = List.of(
                 registers::use,
                 registers::use,
@@ -111,12 +112,9 @@ class GroupsHistoryTest {
             Eventually.until(
                     () -> move(first, 0, each, 1).startsWith("200") && first.call(0, "EXISTS", each) instanceof Long);
         }
-        try (RespClient client = first.connect(first.awaitLeader(), 0)) {
-            for (ClusterLoad each : List.of(registers, jobs, events)) {
-                assertThat(each.verify(client)).as("-Dsynap.seed=%d", SEED).isEmpty();
-                assertThat(each.size()).isPositive();
-            }
-        }
+        List<ClusterLoad> loads = List.of(registers, jobs, events);
+        assertThat(loads).allMatch(each -> each.size() > 0);
+        assertThat(ClusterLoad.verify(first, loads)).as("-Dsynap.seed=%d", SEED).isEmpty();
         assertThat(moves).hasValueGreaterThan(1);
     }
 

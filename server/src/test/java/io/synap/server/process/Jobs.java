@@ -14,10 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /** A queue whose messages must be received until their receipt is confirmed. Thread-safe. */
 final class Jobs implements ClusterLoad {
-    private static final String QUEUE = "jobs";
+
     private static final String LEASE_MILLIS = "1000";
     private static final int BATCH = 10;
 
+    private final String queue;
     private final AtomicInteger messages = new AtomicInteger();
     // Guarded by this.
     private final Set<String> published = new HashSet<>();
@@ -27,8 +28,12 @@ final class Jobs implements ClusterLoad {
 
     private final Set<String> again = new TreeSet<>();
 
-    static void create(ClusterProcesses members, int leader) {
-        Object reply = members.call(leader, "QCREATE", QUEUE, "LEASE", LEASE_MILLIS, "MAXDELIVERIES", "65535");
+    Jobs(String prefix) {
+        queue = prefix + "jobs";
+    }
+
+    void create(ClusterProcesses members, int leader) {
+        Object reply = members.call(leader, "QCREATE", queue, "LEASE", LEASE_MILLIS, "MAXDELIVERIES", "65535");
         if (!"OK".equals(reply)) {
             throw new IllegalStateException("refused: " + reply);
         }
@@ -40,7 +45,7 @@ final class Jobs implements ClusterLoad {
 
     private boolean publish(RespClient leader) throws IOException {
         String message = "m" + messages.incrementAndGet();
-        if (leader.call("QPUBLISH", QUEUE, message) instanceof ErrorReply) {
+        if (leader.call("QPUBLISH", queue, message) instanceof ErrorReply) {
             return false;
         }
         synchronized (this) {
@@ -52,7 +57,7 @@ final class Jobs implements ClusterLoad {
     /** Returns how many messages there were; null if the member refuses. */
     private @Nullable Integer receive(RespClient leader) throws IOException {
         long begin = System.nanoTime();
-        Object reply = leader.call("QRECEIVE", QUEUE, "worker", "COUNT", Integer.toString(BATCH));
+        Object reply = leader.call("QRECEIVE", queue, "worker", "COUNT", Integer.toString(BATCH));
         if (reply instanceof ErrorReply) {
             return null;
         }
@@ -61,7 +66,7 @@ final class Jobs implements ClusterLoad {
             String receipt = (String) ((List<?>) each).get(0);
             String message = (String) ((List<?>) each).get(1);
             receivedAt(begin, message);
-            if (leader.call("QACK", QUEUE, receipt) instanceof Long) {
+            if (leader.call("QACK", queue, receipt) instanceof Long) {
                 confirmed(message);
             }
         }
@@ -88,9 +93,9 @@ final class Jobs implements ClusterLoad {
     @Override
     public List<String> verify(RespClient leader) throws IOException {
         // A message can be leased to a client that has not received it.
-        while (!"0".equals(String.valueOf(leader.call("QLEN", QUEUE)))) {
+        while (!"0".equals(String.valueOf(leader.call("QLEN", queue)))) {
             if (receive(leader) == null) {
-                return List.of("the queue cannot be emptied");
+                throw new IOException("the queue cannot be emptied");
             }
         }
         Set<String> lost = new TreeSet<>(published);

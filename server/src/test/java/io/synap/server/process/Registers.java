@@ -16,6 +16,11 @@ final class Registers implements ClusterLoad {
     private final List<RegisterHistory> histories =
             Stream.generate(RegisterHistory::new).limit(KEYS).toList();
     private final AtomicLong values = new AtomicLong();
+    private final String prefix;
+
+    Registers(String prefix) {
+        this.prefix = prefix;
+    }
 
     boolean use(RespClient leader, Random random) throws IOException {
         return random.nextBoolean() ? write(leader, random) : read(leader, random);
@@ -27,7 +32,7 @@ final class Registers implements ClusterLoad {
         long begin = System.nanoTime();
         Object reply;
         try {
-            reply = leader.call("SET", "key" + key, value);
+            reply = leader.call("SET", prefix + "key" + key, value);
         } catch (IOException unknown) {
             histories.get(key).mayHaveWritten(value, begin);
             throw unknown;
@@ -47,7 +52,7 @@ final class Registers implements ClusterLoad {
         int key = random.nextInt(KEYS);
         long begin = System.nanoTime();
         leader.send("ROLE");
-        leader.send("GET", "key" + key);
+        leader.send("GET", prefix + "key" + key);
         leader.flush();
         boolean leads = ClusterProcesses.leads(leader.receive());
         @Nullable Object reply = leader.receive();
@@ -64,9 +69,15 @@ final class Registers implements ClusterLoad {
     }
 
     @Override
-    public List<String> verify(RespClient leader) {
+    public List<String> verify(RespClient leader) throws IOException {
         List<String> wrong = new ArrayList<>();
         for (int i = 0; i < KEYS; i++) {
+            long begin = System.nanoTime();
+            Object last = leader.call("GET", prefix + "key" + i);
+            if (last instanceof ErrorReply refused) {
+                throw new IOException(refused.message());
+            }
+            histories.get(i).read((String) last, begin, System.nanoTime());
             if (!histories.get(i).isLinearizable()) {
                 wrong.add("no single server can have answered this for key" + i + ":\n" + histories.get(i));
             }

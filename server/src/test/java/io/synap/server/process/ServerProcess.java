@@ -116,7 +116,7 @@ public final class ServerProcess implements AutoCloseable {
         List<String> command = new ArrayList<>(before);
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(classes);
-        command.addAll(WallClock.options(data));
+        command.addAll(Agents.options(data));
         command.addAll(List.of(
                 "-Xmx128m",
                 "-XX:+UseSerialGC",

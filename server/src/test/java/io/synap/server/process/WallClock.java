@@ -13,7 +13,6 @@ import java.lang.foreign.ValueLayout;
 import java.lang.instrument.ClassFileTransformer;
 import java.lang.instrument.Instrumentation;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.ProtectionDomain;
@@ -22,10 +21,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
-import java.util.List;
-import java.util.jar.Attributes;
-import java.util.jar.JarOutputStream;
-import java.util.jar.Manifest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,17 +47,8 @@ public final class WallClock {
 
     /** The clock of all servers that start with a data folder from here on. */
     static WallClock of(Path data) throws IOException {
-        Manifest manifest = new Manifest();
-        manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
-        manifest.getMainAttributes().putValue("Premain-Class", WallClock.class.getName());
-        new JarOutputStream(Files.newOutputStream(beside(data, ".clock.jar")), manifest).close();
+        Agents.add(WallClock.class, data);
         return new WallClock(data);
-    }
-
-    /** The options of the JVM of a server with this data folder. */
-    static List<String> options(Path data) {
-        Path agent = beside(data, ".clock.jar");
-        return Files.exists(agent) ? List.of("-javaagent:" + agent + "=" + data) : List.of();
     }
 
     private static Path beside(Path data, String ending) {

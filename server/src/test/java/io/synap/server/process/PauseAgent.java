@@ -1,0 +1,117 @@
+package io.synap.server.process;
+
+import java.io.IOException;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeTransform;
+import java.lang.classfile.MethodModel;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.ConstantDescs;
+import java.lang.constant.MethodTypeDesc;
+import java.lang.instrument.ClassFileTransformer;
+import java.lang.instrument.Instrumentation;
+import java.nio.file.Path;
+import java.security.ProtectionDomain;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.protobuf.Message;
+import org.jspecify.annotations.Nullable;
+
+/** Adds the {@link PausePoint}s to the classes of a member. It delays threads, and changes no value and no decision. Thread-safe. */
+public final class PauseAgent implements ClassFileTransformer {
+    /** Code that runs at the entry of a method, which is named as in a {@link PausePoint}. */
+    private record Hook(String owner, String method, Consumer<CodeBuilder> code) implements CodeTransform {
+        boolean matches(MethodModel candidate) {
+            String signature = candidate.methodName().stringValue()
+                    + candidate.methodType().stringValue();
+            return signature.startsWith(method.contains("(") ? method : method + "(");
+        }
+
+        @Override
+        public void atStart(CodeBuilder builder) {
+            code.accept(builder);
+        }
+
+        @Override
+        public void accept(CodeBuilder builder, CodeElement element) {
+            builder.with(element);
+        }
+    }
+
+    private static final String SERVICE = "org/apache/ratis/grpc/server/GrpcServerProtocolService";
+
+    private static volatile Pauses pauses = new Pauses(Path.of("."));
+    private static volatile String member = "";
+
+    private final List<Hook> hooks = new ArrayList<>();
+
+    private PauseAgent() {
+        for (PausePoint point : PausePoint.values()) {
+            hooks.add(new Hook(point.owner, point.method, code -> call(code.ldc(point.name()), "reach")));
+        }
+        Consumer<CodeBuilder> receive = code -> call(code.aload(1), "receive");
+        hooks.add(new Hook(SERVICE, "requestVote", receive));
+        hooks.add(new Hook(SERVICE, "startLeaderElection", receive));
+        hooks.add(new Hook(SERVICE + "$ServerRequestStreamObserver", "onNext", receive));
+        hooks.add(new Hook("io/synap/replication/consensus/Readiness", "expect", code -> call(code.aload(0), "leads")));
+        if (!pauses.hasTermGuard()) {
+            hooks.add(new Hook(
+                    "io/synap/replication/consensus/TermGuard",
+                    "around",
+                    code -> code.aload(1).areturn()));
+        }
+    }
+
+    private static void call(CodeBuilder code, String method) {
+        code.invokestatic(
+                ClassDesc.of(PauseAgent.class.getName()),
+                method,
+                MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_Object));
+    }
+
+    /** Runs in the process of the member, before it starts. */
+    public static void premain(String data, Instrumentation classes) {
+        pauses = new Pauses(Objects.requireNonNull(Path.of(data).getParent()));
+        member = Path.of(data).getFileName().toString();
+        classes.addTransformer(new PauseAgent());
+    }
+
+    @Override
+    public byte @Nullable [] transform(
+            ClassLoader loader, String name, Class<?> before, ProtectionDomain domain, byte[] original) {
+        byte[] code = original;
+        for (Hook hook : hooks) {
+            if (hook.owner().equals(name)) {
+                ClassFile format = ClassFile.of(ClassFile.DebugElementsOption.DROP_DEBUG);
+                code = format.transformClass(
+                        format.parse(code), ClassTransform.transformingMethodBodies(hook::matches, hook));
+            }
+        }
+        return Arrays.equals(code, original) ? null : code;
+    }
+
+    /** Called at the pause point with this name. */
+    public static void reach(Object point) throws IOException {
+        pauses.reach(PausePoint.valueOf((String) point), member);
+    }
+
+    /** Called before the member handles a Raft RPC. */
+    public static void receive(Object request) {
+        Message message = (Message) request;
+        RaftRpcRequestProto header = (RaftRpcRequestProto)
+                message.getField(message.getDescriptorForType().findFieldByName("serverRequest"));
+        pauses.receive(header.getRequestorId().toStringUtf8().split("_", 2)[0], member);
+    }
+
+    /** Called when the member becomes the leader. */
+    public static void leads(Object division) throws IOException {
+        pauses.leads(member, ((RaftServer.Division) division).getInfo().getCurrentTerm());
+    }
+}

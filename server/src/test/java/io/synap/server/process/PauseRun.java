@@ -1,0 +1,324 @@
+package io.synap.server.process;
+
+import io.synap.protocol.Slots;
+import io.synap.server.Eventually;
+import io.synap.server.process.PausePoint.Trigger;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs one {@link PauseSchedule} on a healthy cluster: holds a thread, forces an election, releases the thread, and checks what the
+ * clients saw. Confined to one thread; used once.
+ */
+final class PauseRun {
+    private static final Logger LOG = LoggerFactory.getLogger(PauseRun.class);
+    private static final int NOBODY = -1;
+
+    /** The held thread can prevent an election, so a run continues without one after this time. */
+    private static final Duration ELECTION = Duration.ofSeconds(7);
+
+    /** Two election timeouts, after which an isolated follower is a candidate. */
+    private static final Duration CANDIDACY = Duration.ofMillis(4_200);
+
+    /** How long the released thread runs before the next step. */
+    private static final Duration HEAD_START = Duration.ofMillis(400);
+
+    private static final Duration CLIENT_PAUSE = Duration.ofMillis(100);
+    private static final int REPLY_MILLIS_MAX = 30_000;
+    private static final int PROBE_MILLIS_MAX = 1_000;
+
+    private final ClusterProcesses members;
+    private final Pauses pauses;
+    private final PauseSchedule schedule;
+    private final PausePoint point;
+    private final Duration outageMax;
+
+    /** Begins all names of this run, which so are in one shard. */
+    private final String tag;
+
+    private final Registers registers;
+    private final Events events;
+    private final Jobs jobs;
+    private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
+    private final List<Future<?>> tasks = new ArrayList<>();
+    private final List<String> violations = new ArrayList<>();
+    private final int leader;
+    private final int follower;
+    private final int rival;
+    private volatile boolean over;
+
+    /** @param outageMax how long a connected quorum may serve nothing */
+    PauseRun(ClusterProcesses members, Pauses pauses, PauseSchedule schedule, Duration outageMax) {
+        this.members = members;
+        this.pauses = pauses;
+        this.schedule = schedule;
+        this.point = schedule.point();
+        this.outageMax = outageMax;
+        this.tag = "{history}" + schedule.seed();
+        this.registers = new Registers(tag);
+        this.events = new Events(tag);
+        this.jobs = new Jobs(tag);
+        this.leader = members.write("probe", "start");
+        this.follower = (leader + 1) % ClusterProcesses.COUNT;
+        this.rival = (leader + 2) % ClusterProcesses.COUNT;
+    }
+
+    /** Returns the violations. Without any, the cluster is healthy again. */
+    List<String> run() throws Exception {
+        events.create(members, leader);
+        jobs.create(members, leader);
+        try {
+            hold();
+            int next = elect();
+            LOG.info(
+                    "{}: n{} led, n{} is held, {}",
+                    schedule,
+                    leader,
+                    pauses.heldMember(point),
+                    next == NOBODY ? "no election succeeds" : "n" + next + " is elected");
+            release(next);
+        } finally {
+            over = true;
+            pauses.release(point);
+            pauses.release(PausePoint.QUORUM_CHECK);
+            pauses.heal();
+            clients.shutdown();
+        }
+        if (violations.isEmpty()) {
+            checkHistory();
+        }
+        if (violations.isEmpty()) {
+            checkCopies();
+        }
+        return violations;
+    }
+
+    private void hold() throws Exception {
+        // The entry that is held must be that of a known write.
+        if (point.trigger != Trigger.WRITE) {
+            startClients();
+        }
+        int[] targets = switch (point.target) {
+            case LEADER -> new int[] {leader};
+            case FOLLOWER -> new int[] {follower};
+            case EITHER -> new int[] {schedule.onLeader() ? leader : follower};
+            case FOLLOWERS -> new int[] {follower, rival};
+        };
+        members.write("probe", tag);
+        members.awaitOnAll("probe", tag);
+        pauses.arm(point, targets);
+        trigger(targets[0]);
+        if (!within(outageMax, () -> pauses.isHeld(point))) {
+            throw new AssertionError("no thread has reached " + point.owner + "." + point.method);
+        }
+        if (point.trigger == Trigger.WRITE) {
+            startClients();
+        }
+    }
+
+    private void trigger(int target) throws IOException {
+        switch (point.trigger) {
+            case WRITE -> {
+                if (schedule.rivalLags()) {
+                    pauses.cut(leader, rival);
+                }
+                start(() -> request(leader, (client, _) -> events.publish(client), new Random(schedule.seed())));
+                if (point == PausePoint.QUORUM_CHECK) {
+                    // The timer fires only while nothing is committed.
+                    pauses.isolate(leader);
+                }
+            }
+            case ELECTION -> pauses.isolate(leader);
+            case SNAPSHOT -> {
+                if (point == PausePoint.SNAPSHOT_WRITE) {
+                    // So the snapshot has writes that are never committed.
+                    pauses.isolate(leader);
+                    keepFault(HEAD_START);
+                }
+                start(() -> members.http(target, "POST", "/snapshot", ""));
+            }
+            case LOST_DISK -> {
+                members.get(follower).kill();
+                members.wipe(follower);
+                members.start(follower);
+            }
+            case DRAIN -> start(() -> members.http(leader, "POST", "/cluster/drain", "{\"node\":\"n" + leader + "\"}"));
+            case SHARD_OUT -> start(() -> moveShard(2));
+            case SHARD_IN -> {
+                Eventually.untilAskingRarely(() -> moveShard(2));
+                start(() -> moveShard(1));
+            }
+        }
+    }
+
+    private boolean moveShard(int group) {
+        int shard = Slots.shardOf(tag.getBytes(StandardCharsets.UTF_8));
+        return members.http(rival, "POST", "/cluster/move", "{\"shard\":" + shard + ",\"group\":" + group + "}")
+                .startsWith("200");
+    }
+
+    /** Returns the leader of a later term, once it has acknowledged a write. */
+    private int elect() throws Exception {
+        long term = pauses.leaders().lastKey();
+        if (schedule.lateTimer()) {
+            pauses.arm(PausePoint.QUORUM_CHECK, leader);
+        }
+        pauses.isolate(leader);
+        int next = awaitWrite(ELECTION, term, leader);
+        if (next != NOBODY) {
+            return next;
+        }
+        // The held member cannot vote, so the election needs the former leader.
+        pauses.release(PausePoint.QUORUM_CHECK);
+        keepFault(HEAD_START);
+        pauses.heal();
+        return awaitWrite(ELECTION.multipliedBy(2), term, NOBODY);
+    }
+
+    private void release(int next) throws Exception {
+        int isolated = switch (schedule.atRelease()) {
+            case FORMER_LEADER -> leader;
+            case NEXT_LEADER -> next == NOBODY ? leader : next;
+            case HELD_MEMBER -> pauses.heldMember(point);
+        };
+        pauses.isolate(isolated);
+        if (schedule.atRelease() == PauseSchedule.Isolated.HELD_MEMBER) {
+            keepFault(CANDIDACY);
+        }
+        pauses.release(point);
+        keepFault(HEAD_START);
+        pauses.release(PausePoint.QUORUM_CHECK);
+        keepFault(HEAD_START);
+        violations.addAll(events.violations());
+        pauses.leaders().forEach((term, all) -> {
+            if (all.size() > 1) {
+                violations.add("term " + term + " has two leaders: " + all);
+            }
+        });
+        // A member that has lost its disk does not count for the quorum.
+        if (violations.isEmpty()
+                && point.trigger != Trigger.LOST_DISK
+                && awaitWrite(outageMax, 0, isolated) == NOBODY) {
+            violations.add("two connected members of three serve nothing");
+        }
+    }
+
+    /** Returns the leader of the last term, if that is after a term, when it has acknowledged a write. */
+    private int awaitWrite(Duration patience, long afterTerm, int except) throws Exception {
+        AtomicInteger last = new AtomicInteger();
+        boolean wrote = within(patience, () -> {
+            Map.Entry<Long, Set<String>> term = pauses.leaders().lastEntry();
+            last.set(Integer.parseInt(term.getValue().iterator().next().substring(1)));
+            return term.getKey() > afterTerm && last.get() != except && writes(last.get());
+        });
+        return wrote ? last.get() : NOBODY;
+    }
+
+    private boolean writes(int member) {
+        try (RespClient client = members.connect(member, PROBE_MILLIS_MAX)) {
+            // A shard that migrates can be frozen.
+            return point.migrates() ? "OK".equals(client.call("SET", "probe", "elected")) : events.publish(client);
+        } catch (IOException away) {
+            return false;
+        }
+    }
+
+    private void checkHistory() throws Exception {
+        for (Future<?> each : tasks) {
+            each.get();
+        }
+        if (point.migrates()) {
+            Eventually.untilAskingRarely(() -> moveShard(1) && members.call(rival, "EXISTS", tag) instanceof Long);
+        }
+        violations.addAll(ClusterLoad.verify(members, List.of(registers, events, jobs)));
+        for (int i = 0; i < ClusterProcesses.COUNT; i++) {
+            if (!members.get(i).process().isAlive()) {
+                violations.add("n" + i + " has stopped:\n" + members.get(i).log());
+            }
+        }
+    }
+
+    /** Each member must have the acknowledged events itself, and must not have needed a repair. */
+    private void checkCopies() {
+        members.awaitVoters();
+        for (int i = 0; i < ClusterProcesses.COUNT; i++) {
+            int member = i;
+            Eventually.untilAskingRarely(() -> request(
+                    member,
+                    (client, _) -> "OK".equals(client.call("READONLY")) && events.readAll(client),
+                    new Random(0)));
+            if (members.get(i).log().contains("damaged-")) {
+                violations.add(
+                        "n" + i + " has replaced its data:\n" + members.get(i).log());
+            }
+        }
+        violations.addAll(events.violations());
+    }
+
+    private void startClients() {
+        Random seeds = new Random(schedule.seed());
+        for (int i = 0; i < ClusterProcesses.COUNT; i++) {
+            int member = i;
+            for (ClusterLoad.Use use :
+                    List.<ClusterLoad.Use>of(registers::use, registers::read, events::use, jobs::use)) {
+                Random random = new Random(seeds.nextLong());
+                start(() -> repeat(member, use, random));
+            }
+        }
+    }
+
+    private void repeat(int member, ClusterLoad.Use use, Random random) {
+        ClusterLoad.Use untilRefused = (client, _) -> {
+            while (!over && use.use(client, random)) {
+                LockSupport.parkNanos(random.nextLong(2 * CLIENT_PAUSE.toNanos()));
+            }
+            return over;
+        };
+        while (!over && !request(member, untilRefused, random)) {
+            LockSupport.parkNanos(2 * CLIENT_PAUSE.toNanos());
+        }
+    }
+
+    private boolean request(int member, ClusterLoad.Use use, Random random) {
+        try (RespClient client = members.connect(member, REPLY_MILLIS_MAX)) {
+            return use.use(client, random);
+        } catch (IOException unknownOutcome) {
+            return false;
+        }
+    }
+
+    private void start(Runnable task) {
+        tasks.add(clients.submit(task));
+    }
+
+    /** Lets the present faults last. No check depends on the duration. */
+    private static void keepFault(Duration duration) {
+        long end = System.nanoTime() + duration.toNanos();
+        Eventually.untilAskingRarely(() -> System.nanoTime() - end > 0);
+    }
+
+    private static boolean within(Duration patience, Callable<Boolean> condition) throws Exception {
+        long end = System.nanoTime() + patience.toNanos();
+        while (!condition.call()) {
+            if (System.nanoTime() - end > 0) {
+                return false;
+            }
+            LockSupport.parkNanos(CLIENT_PAUSE.toNanos() / 4);
+        }
+        return true;
+    }
+}
