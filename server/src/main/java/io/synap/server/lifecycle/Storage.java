@@ -7,6 +7,7 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.Slots;
 import io.synap.replication.Persistence;
 import io.synap.replication.PersistenceOptions;
+import io.synap.replication.RecoveryReport;
 import io.synap.replication.clock.KeptTime;
 import io.synap.replication.consensus.NeededLevel;
 import io.synap.replication.consensus.Place;
@@ -17,6 +18,7 @@ import io.synap.replication.files.DiskFiles;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.AgreedLog;
 import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.log.LogEnding;
 import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.shipping.Replicas;
@@ -108,6 +110,9 @@ final class Storage implements Stored, AutoCloseable {
             Persistence persistence = kept.enabled()
                     ? Persistence.open(kept.dir(), options(config, following), new DiskFiles(), engine, clock, random)
                     : null;
+            if (persistence != null && following.isPrimary() && foundsClusterAfterLoss(config, persistence)) {
+                var _ = persistence.promote();
+            }
             AgreedLog agreed = persistence != null && config.cluster().enabled() && following.isPrimary()
                     ? new AgreedLog(
                             persistence.log(),
@@ -143,6 +148,17 @@ final class Storage implements Stored, AutoCloseable {
             engine.close();
             throw failed;
         }
+    }
+
+    /** A member skips no numbers at its start. One that bootstraps a cluster must, if its data can lack acknowledged writes. */
+    private static boolean foundsClusterAfterLoss(SynapConfig config, Persistence persistence) {
+        RecoveryReport found = persistence.recovery();
+        return config.cluster().enabled()
+                && config.cluster().keepData()
+                && !Place.isMember(persistence.directory())
+                && found.sequences().total() > 0
+                && (found.history().beginsAfterLossAt(found.sequences())
+                        || !(found.ending() instanceof LogEnding.Closed));
     }
 
     private static void ensureUsable(PersistenceConfig kept, boolean isMember) throws IOException {

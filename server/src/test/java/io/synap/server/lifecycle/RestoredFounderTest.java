@@ -1,0 +1,63 @@
+package io.synap.server.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.replication.backup.Backup;
+import io.synap.replication.backup.Restore;
+import io.synap.replication.files.DiskFiles;
+import io.synap.server.Eventually;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.node.Role;
+import io.synap.server.process.RespClient;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A cluster that begins with a backup lacks later writes, whose numbers clients may hold. */
+final class RestoredFounderTest {
+    @TempDir
+    Path folder;
+
+    @Test
+    void itGivesNoOffsetASecondTime() throws IOException {
+        var _ = publish("single");
+        Backup.create(folder.resolve("single"), new DiskFiles(), folder.resolve("backup"));
+        long lost = publish("single");
+        Restore.restore(
+                folder.resolve("backup"), folder.resolve("founder"), new DiskFiles(), Clock.systemUTC(), new Random(1));
+        int port;
+        try (ServerSocket free = new ServerSocket(0)) {
+            port = free.getLocalPort();
+        }
+
+        long next = publish(
+                "founder",
+                "cluster.enabled=true",
+                "cluster.keep_data=true",
+                "cluster.nodes=[n1@127.0.0.1:" + port + "]");
+
+        assertThat(next).isGreaterThan(lost);
+    }
+
+    private long publish(String data, String... more) throws IOException {
+        List<String> settings = new ArrayList<>(
+                List.of("persistence.dir=" + folder.resolve(data), "http.port=0", "resp.port=0", "replication.port=0"));
+        settings.addAll(List.of(more));
+        SynapServer server = SynapServer.start(SynapConfig.load(null, Map.of(), settings));
+        try (Closeable _ = server::close;
+                RespClient client = new RespClient(server.respPort())) {
+            Eventually.until(() -> TestServer.node(server).role() == Role.PRIMARY);
+            var _ = client.call("SCREATE", "orders");
+            return (Long) Objects.requireNonNull(client.call("SPUBLISH", "orders", "placed", "1"));
+        }
+    }
+}
