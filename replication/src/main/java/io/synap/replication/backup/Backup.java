@@ -2,9 +2,14 @@ package io.synap.replication.backup;
 
 import io.synap.replication.DataDirectory;
 import io.synap.replication.Persistence;
+import io.synap.replication.consensus.RaftLogTail;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.files.FileStore;
+import io.synap.replication.history.History;
+import io.synap.replication.history.HistoryId;
+import io.synap.replication.log.LogFiles;
 import io.synap.replication.log.LogPosition;
+import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.SegmentNames;
 import io.synap.replication.snapshot.Manifest;
 import io.synap.replication.snapshot.ManifestFile;
@@ -12,6 +17,8 @@ import io.synap.replication.snapshot.SnapshotInfo;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -44,8 +51,14 @@ public final class Backup {
                         end);
     }
 
-    /** Backs up the data directory of a stopped server. */
+    /** Backs up the data directory of a stopped server; that of a cluster's member with its {@link RaftLogTail}. */
     public static BackupReport create(Path directory, FileStore files, Path target) throws IOException {
+        return create(directory, files, target, true);
+    }
+
+    /** As above, with or without the tail. */
+    public static BackupReport create(Path directory, FileStore files, Path target, boolean withTail)
+            throws IOException {
         try (Closeable _ = DataDirectory.lock(directory, files)) {
             RepairPlan plan = CopyJob.examine(files, directory);
             Manifest manifest = ManifestFile.read(files, directory)
@@ -55,8 +68,45 @@ public final class Backup {
             List<Long> segments = SegmentNames.list(files, directory).stream()
                     .filter(number -> number >= plan.firstSegment())
                     .toList();
-            return new CopyJob(files, directory, target).run(manifest, segments, plan.end());
+            CopyJob job = new CopyJob(files, directory, target);
+            job.copy(manifest, segments, plan.end());
+            if (!withTail) {
+                return job.finish(manifest);
+            }
+            RaftLogTail.Summary tail = RaftLogTail.read(files, directory, plan.kept(), _ -> {});
+            if (tail.operations() > 0) {
+                manifest = appendTail(directory, files, target, manifest, plan);
+                job.countAfter(plan.end().segment());
+            }
+            return job.finish(manifest).with(tail.warnings());
         }
+    }
+
+    /** The tail gets a history of its own, because the cluster can have committed other operations instead. */
+    private static Manifest appendTail(Path directory, FileStore files, Path target, Manifest copied, RepairPlan plan)
+            throws IOException {
+        SecureRandom random = new SecureRandom();
+        Clock clock = Clock.systemUTC();
+        HistoryId history = HistoryId.random(random);
+        OperationLog log = LogFiles.open(
+                files,
+                target,
+                RaftLogTail.LOG_OPTIONS,
+                history,
+                plan.end().segment() + 1,
+                List.of(),
+                plan.kept(),
+                clock,
+                random);
+        try (log) {
+            var _ = RaftLogTail.read(files, directory, plan.kept(), record -> {
+                log.awaitCapacity(record.bytes());
+                var _ = log.append(record);
+            });
+        }
+        return copied.branched(history, plan.kept(), History.Cause.REPAIR, clock.millis())
+                .withSegmentAtLeast(log.storedEnd().segment())
+                .copied();
     }
 
     private static <T> T await(Future<T> work) throws IOException {

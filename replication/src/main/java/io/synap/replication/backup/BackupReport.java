@@ -2,9 +2,17 @@ package io.synap.replication.backup;
 
 import io.synap.replication.history.SequenceVector;
 import java.nio.file.Path;
+import java.util.List;
 
 /** The result of a backup or a restore, after verification. */
-public record BackupReport(Path target, SequenceVector sequences, int files, long bytes) {
+public record BackupReport(Path target, SequenceVector sequences, int files, long bytes, List<String> warnings) {
+    /** Begins the line of a warning. */
+    public static final String WARNING = "warning: ";
+
+    BackupReport with(List<String> found) {
+        return new BackupReport(target, sequences, files, bytes, found);
+    }
+
     /** A description in one line. */
     public String describe() {
         return "%s: %d operations in %d files, %d bytes, verified"

@@ -9,6 +9,8 @@ import io.synap.replication.doctor.Examination;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.files.FileCopy;
 import io.synap.replication.files.FileStore;
+import io.synap.replication.log.LiveSegment;
+import io.synap.replication.log.LogFiles;
 import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.SegmentNames;
 import io.synap.replication.snapshot.Manifest;
@@ -40,6 +42,12 @@ final class CopyJob {
 
     /** Copies snapshots and log segments; the log is copied up to {@code end}. */
     BackupReport run(Manifest manifest, List<Long> segments, LogPosition end) throws IOException {
+        copy(manifest, segments, end);
+        return finish(manifest);
+    }
+
+    /** The first step of {@link #run}. */
+    void copy(Manifest manifest, List<Long> segments, LogPosition end) throws IOException {
         begin();
         for (SnapshotInfo snapshot : manifest.snapshots()) {
             copy(snapshot.fileName(), Long.MAX_VALUE);
@@ -55,12 +63,25 @@ final class CopyJob {
                 copy(name, Long.MAX_VALUE);
             }
         }
+    }
+
+    /** Counts the segments after this one, which the caller has added to the copy. */
+    void countAfter(long segment) throws IOException {
+        List<LiveSegment> added = LogFiles.starts(files, target).stream()
+                .filter(each -> each.number() > segment)
+                .toList();
+        count += added.size();
+        bytes += LogFiles.bytes(files, target, added);
+    }
+
+    /** The last step of {@link #run}: writes the manifest, and verifies the copy. */
+    BackupReport finish(Manifest manifest) throws IOException {
         files.syncDirectory(target);
         ManifestFile.write(files, target, manifest);
         RepairPlan content = verified(target, doctor(files).examineUnfinished(target));
         files.delete(unfinished());
         files.syncDirectory(target);
-        return new BackupReport(target, content.kept(), count, bytes);
+        return new BackupReport(target, content.kept(), count, bytes, List.of());
     }
 
     /** Reads a directory that is not in use, and fails unless everything is valid. */

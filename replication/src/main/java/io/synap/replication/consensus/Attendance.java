@@ -4,9 +4,12 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
@@ -50,10 +53,15 @@ final class Attendance implements Closeable {
      *
      * @param last the last entry in its folder
      * @throws MemberFolder.RolledBackException if the folder lacks some of that
+     * @throws IOException if the cluster was recovered without this member
      */
     void ensureComplete(long last) throws IOException {
         roll.read(seat.files(), folder());
+        // At the same time, because each waits for members that do not answer.
+        CompletableFuture<Map<String, RaftGroupId>> ids =
+                CompletableFuture.supplyAsync(() -> group.clusterIds(self), Thread::startVirtualThread);
         roll.exchangeWithOthers(group, self);
+        checkFence(ids.join());
         // So that the next start knows it, also if nobody answers then.
         roll.keep(seat.files(), folder());
         if (roll.confirmed(self) > last) {
@@ -152,6 +160,8 @@ final class Attendance implements Closeable {
             for (int i = 0; !closing.await(CHECK_SECONDS, TimeUnit.SECONDS); i++) {
                 if (belongs && i < COMPARISONS) {
                     compareClusters();
+                } else if (seated && division().filter(Attendance::missesMember).isPresent()) {
+                    checkFence(group.clusterIds(self));
                 }
                 if (i % CHECKS_PER_ROLL == 0) {
                     keepRoll(false);
@@ -167,6 +177,17 @@ final class Attendance implements Closeable {
                 LOG.debug("a check has failed while the server stops", failed);
             }
         }
+    }
+
+    /** Whether the leader or a follower is silent, and so can belong to a recovered cluster. */
+    private static boolean missesMember(RaftServer.Division division) {
+        return division.getInfo().getLeaderId() == null
+                || division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+                        .anyMatch(each -> each.getLastRpcElapsedTimeMs() > TimeUnit.SECONDS.toMillis(CHECK_SECONDS));
+    }
+
+    private void checkFence(Map<String, RaftGroupId> ids) throws IOException {
+        Fence.check(group.raft().getGroupId(), ids.values(), seat.files(), seat.directory());
     }
 
     private void checkPlace() throws IOException {
@@ -213,7 +234,12 @@ final class Attendance implements Closeable {
 
     /** @throws IOException if most members belong to another cluster, so that this server has the wrong folder */
     private void compareClusters() throws IOException {
-        List<String> found = group.strangers(self);
+        Map<String, RaftGroupId> ids = group.clusterIds(self);
+        checkFence(ids);
+        RaftGroupId own = group.raft().getGroupId();
+        // Former members of a recovered cluster stop by themselves.
+        ids.values().removeIf(id -> id.equals(own) || Fence.supersedes(own, id));
+        List<String> found = List.copyOf(ids.keySet());
         if (2 * found.size() > group.raft().getPeers().size()) {
             throw new IOException("the folder of this server belongs to another cluster than "
                     + String.join(" and ", found) + "; start it with its own folder, or with an empty one (--data)");

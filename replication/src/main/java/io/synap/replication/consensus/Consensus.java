@@ -110,6 +110,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
             Function<@Nullable Place, Standing> standing)
             throws IOException {
         Path directory = data.directory();
+        Fence.ensureOpen(data.files(), directory);
         RaftGroupId id = idOf(data.files(), directory);
         Place place = placeOf(data, id, keepsData, group, name);
         // Others join when they have a copy of what lies before the first entry.
@@ -275,6 +276,17 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
             entry.writeTo(out);
         }
         data.files().syncDirectory(folder(directory, id).resolve(CURRENT));
+    }
+
+    /** The voters that a directory has last applied. */
+    static List<Member> storedMembers(Path directory, RaftGroupId id) throws IOException {
+        Path file = folder(directory, id).resolve(MEMBERS);
+        if (!Files.exists(file)) {
+            return List.of();
+        }
+        RaftConfigurationProto stored =
+                LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry();
+        return Group.members(ProtoUtils.toRaftPeers(stored.getPeersList()));
     }
 
     /** Where a directory has the entries and votes of its cluster. */

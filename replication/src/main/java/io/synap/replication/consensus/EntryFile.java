@@ -1,12 +1,14 @@
 package io.synap.replication.consensus;
 
 import io.synap.replication.damage.DamagedException;
+import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,6 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +26,11 @@ import org.slf4j.LoggerFactory;
  * with zeros for what was not written. It was not confirmed, so it can be removed; Ratis itself would refuse to start.
  */
 final class EntryFile {
+    @FunctionalInterface
+    interface Visitor {
+        void accept(LogEntryProto entry) throws IOException;
+    }
+
     private static final Logger LOG = LoggerFactory.getLogger(EntryFile.class);
     private static final String OPEN = "log_inprogress_";
     private static final Pattern CLOSED = Pattern.compile("log_\\d+-(\\d+)");
@@ -74,6 +82,40 @@ final class EntryFile {
         return last;
     }
 
+    /** The files that can have entries after an index, in order. */
+    static List<Path> after(Path folder, long index) throws IOException {
+        try (Stream<Path> files = Files.find(folder, DEPTH, (path, _) -> lastIndexMax(path) > index)) {
+            return files.sorted(Comparator.comparingLong(EntryFile::lastIndexMax))
+                    .toList();
+        }
+    }
+
+    private static long lastIndexMax(Path file) {
+        String name = file.getFileName().toString();
+        Matcher closed = CLOSED.matcher(name);
+        return closed.matches() ? Long.parseLong(closed.group(1)) : name.startsWith(OPEN) ? Long.MAX_VALUE : -1;
+    }
+
+    /**
+     * Passes the complete entries of a file, without changing it.
+     *
+     * @throws DamagedException at an entry that was changed after it was written
+     */
+    static void read(Path path, Visitor visitor) throws IOException {
+        EntryFile file = new EntryFile(path);
+        int start = TITLE_BYTES;
+        Entry entry = file.entry(start);
+        while (entry.isIntact()) {
+            visitor.accept(
+                    LogEntryProto.parseDelimitedFrom(new ByteArrayInputStream(file.bytes, start, entry.end() - start)));
+            start = entry.end();
+            entry = file.entry(start);
+        }
+        if (!file.isZero(start, file.bytes.length)) {
+            file.ensureTorn(start, entry, true);
+        }
+    }
+
     /** The last entry of the newest file after which there are at least so many bytes or entries; -1 if there is none. */
     static long lastOld(Path folder, long bytes, long entries) {
         TreeMap<Long, Long> sizes = new TreeMap<>();
@@ -114,12 +156,17 @@ final class EntryFile {
             store(end, bytes.length);
             return entries;
         }
-        if (!isTorn(end, entry.end()) || hasFlippedBit(end, entry) || (entries <= applied && isFollowed(entry))) {
-            throw new DamagedException(path, end, "an entry of the cluster is damaged");
-        }
+        ensureTorn(end, entry, entries <= applied);
         LOG.warn("{}: removed an incomplete entry at {}", path, end);
         store(end, end);
         return entries;
+    }
+
+    /** @param mustBeLast whether an intact entry after it counts as damage */
+    private void ensureTorn(int start, Entry entry, boolean mustBeLast) throws DamagedException {
+        if (!isTorn(start, entry.end()) || hasFlippedBit(start, entry) || (mustBeLast && isFollowed(entry))) {
+            throw new DamagedException(path, start, "an entry of the cluster is damaged");
+        }
     }
 
     /**

@@ -7,8 +7,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.client.RaftClientConfigKeys;
@@ -98,7 +102,7 @@ public final class Group {
         return members(raft.getPeers());
     }
 
-    private static List<Member> members(Collection<RaftPeer> peers) {
+    static List<Member> members(Collection<RaftPeer> peers) {
         return peers.stream()
                 .map(each -> new Member(Member.name(each.getId()), each.getAddress()))
                 .sorted(Comparator.comparing(Member::name))
@@ -119,23 +123,38 @@ public final class Group {
         return raft;
     }
 
-    /** The other members that answer, and belong to another cluster than this server. */
-    List<String> strangers(String self) {
-        List<String> strangers = new ArrayList<>();
-        for (Member other : others(self)) {
-            try {
-                List<RaftGroupId> ids = ask(
-                        other.name(),
-                        client ->
-                                client.getGroupManagementApi(other.id()).list().getGroupIds());
-                if (!ids.isEmpty() && !ids.contains(raft.getGroupId())) {
-                    strangers.add(other.name());
-                }
-            } catch (IOException away) {
-                LOG.debug("{} does not answer yet", other.name(), away);
+    /** Asks the other members at the same time for their cluster. Those that do not answer, or have none, are left out. */
+    Map<String, RaftGroupId> clusterIds(String self) {
+        Map<String, RaftGroupId> ids = new ConcurrentSkipListMap<>();
+        askOthers(
+                self,
+                other -> ask(
+                                other.name(),
+                                client ->
+                                        client.getGroupManagementApi(other.id()).list())
+                        .getGroupIds()
+                        .forEach(id -> ids.put(other.name(), id)));
+        return ids;
+    }
+
+    @FunctionalInterface
+    interface MemberRpc {
+        void call(Member member) throws IOException;
+    }
+
+    /** Calls all other members at the same time, and waits until each has answered or failed. */
+    void askOthers(String self, MemberRpc rpc) {
+        try (ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (Member other : others(self)) {
+                asking.execute(() -> {
+                    try {
+                        rpc.call(other);
+                    } catch (IOException away) {
+                        LOG.debug("{} does not answer", other.name(), away);
+                    }
+                });
             }
         }
-        return strangers;
     }
 
     /** The same cluster with some of the members; others join later. */

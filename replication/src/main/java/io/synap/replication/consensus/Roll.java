@@ -8,8 +8,6 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -66,17 +64,7 @@ final class Roll {
 
     /** Exchanges the roll with all other members that answer, at the same time. */
     void exchangeWithOthers(Group group, String self) {
-        try (ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (Member other : group.others(self)) {
-                asking.execute(() -> {
-                    try {
-                        exchange(group, other.name());
-                    } catch (IOException away) {
-                        LOG.debug("{} does not answer", other.name(), away);
-                    }
-                });
-            }
-        }
+        group.askOthers(self, other -> exchange(group, other.name()));
     }
 
     synchronized String print() {
@@ -123,7 +111,8 @@ final class Roll {
         note(REMOVED + member, highest());
     }
 
-    private long highest() {
+    /** The last entry that is known to be committed. */
+    synchronized long highest() {
         return indexes.values().stream().reduce(0L, Math::max);
     }
 

@@ -4,8 +4,7 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.replication.history.SequenceVector;
 import java.io.Closeable;
 import java.io.IOException;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,11 +17,15 @@ import org.slf4j.LoggerFactory;
  * <p>All members must decide alike, also one that applies entries again after a start, when its state has later operations already. So
  * only the entries before decide, and never the state.
  */
-final class AgreedEntries implements Closeable {
-    private static final Logger LOG = LoggerFactory.getLogger(AgreedEntries.class);
-    private static final long ROOM_SECONDS = 1;
+public final class AgreedEntries implements Closeable {
+    /** Receives a record, which is valid only during the call. */
+    @FunctionalInterface
+    public interface RecordSink {
+        void accept(RecordBuilder record) throws IOException;
+    }
 
-    private final OperationLog log;
+    private static final Logger LOG = LoggerFactory.getLogger(AgreedEntries.class);
+
     private final RecordStream records = new RecordStream();
     private final RecordBuilder record = new RecordBuilder();
     /** What the log contains. */
@@ -38,14 +41,14 @@ final class AgreedEntries implements Closeable {
     private volatile long time;
 
     /** @param sequences what the log contains */
-    AgreedEntries(OperationLog log, SequenceVector sequences) {
-        this.log = log;
+    public AgreedEntries(SequenceVector sequences) {
         this.logged = sequences.toArray();
         this.sequences = sequences;
         this.reached = sequences;
     }
 
-    void continueAfter(long executedIn, long lastNumber, @Nullable SequenceVector lastSequences) {
+    /** See {@link AgreedLog#continueAfter}. */
+    public void continueAfter(long executedIn, long lastNumber, @Nullable SequenceVector lastSequences) {
         term = executedIn;
         number = lastNumber;
         reached = lastSequences;
@@ -61,7 +64,10 @@ final class AgreedEntries implements Closeable {
      * @return whether it counts, so that {@link #apply} must follow
      * @throws IOException if the entry is malformed, or if the other members count what this one has ignored
      */
-    boolean accept(long inTerm, long executedIn, long itsNumber, byte[] entry) throws IOException {
+    public boolean accept(long inTerm, byte[] entry) throws IOException {
+        ByteBuffer header = ByteBuffer.wrap(entry);
+        long executedIn = header.getLong();
+        long itsNumber = header.getLong();
         if (executedIn != term) {
             // What a leader has not completed is given up with its term.
             records.clear();
@@ -109,25 +115,19 @@ final class AgreedEntries implements Closeable {
     /**
      * Applies the complete records that the state does not have yet.
      *
-     * @param replayer null if this member has executed them, so that only its log lacks them
+     * @param compares whether the state is compared with the leader's checks
      */
-    void apply(AgreedLog.@Nullable Replayer replayer) throws IOException {
-        Consumer<StateCheck> comparison = replayer == null ? check -> time = check.time() : this::compare;
+    public void apply(boolean compares, RecordSink sink) throws IOException {
+        Consumer<StateCheck> comparison = compares ? this::compare : check -> time = check.time();
         boolean advanced = false;
         while (records.next(record, shard -> logged[shard], comparison)) {
-            awaitRoom(record.bytes());
-            if (replayer == null) {
-                var _ = log.append(record);
-            } else {
-                replayer.replay(record);
-            }
+            sink.accept(record);
             time = record.time();
             for (int i = 0; i < record.count(); i++) {
                 logged[record.shard(i)] = record.sequence(i);
             }
             advanced = true;
         }
-        log.nudge();
         sequences = SequenceVector.of(logged);
         if (advanced && reached == null) {
             reached = sequences;
@@ -139,26 +139,6 @@ final class AgreedEntries implements Closeable {
         // After a restart the state can have later operations already.
         if (check.sequence() == logged[check.shard()]) {
             checks.accept(check);
-        }
-    }
-
-    private void awaitRoom(long bytes) throws IOException {
-        while (!log.hasRoom(bytes)) {
-            if (log.failed()) {
-                throw new IOException("the log has failed", log.failure());
-            }
-            if (log.isStepped()) {
-                log.step();
-                continue;
-            }
-            CountDownLatch room = new CountDownLatch(1);
-            log.whenRoom(room::countDown);
-            try {
-                var _ = room.await(ROOM_SECONDS, TimeUnit.SECONDS);
-            } catch (InterruptedException stopping) {
-                Thread.currentThread().interrupt();
-                throw new IOException("the server is stopping", stopping);
-            }
         }
     }
 
@@ -179,7 +159,8 @@ final class AgreedEntries implements Closeable {
         return sequences;
     }
 
-    long time() {
+    /** See {@link AgreedLog#time}. */
+    public long time() {
         return time;
     }
 

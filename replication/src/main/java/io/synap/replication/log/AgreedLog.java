@@ -98,7 +98,7 @@ public final class AgreedLog implements Journal, Closeable {
         this.leaseNanosMax = leaseNanos;
         this.leaseNanos = leaseNanos;
         this.input = new LogInput(options, failure);
-        this.entries = new AgreedEntries(log, sequences);
+        this.entries = new AgreedEntries(sequences);
     }
 
     // --- The leader ---
@@ -261,23 +261,26 @@ public final class AgreedLog implements Journal, Closeable {
      * @throws IOException if the own log has failed
      */
     public boolean agreed(long inTerm, byte[] entry, Replayer replayer) throws IOException {
-        ByteBuffer header = ByteBuffer.wrap(entry);
-        long executedIn = header.getLong();
-        long itsNumber = header.getLong();
-        boolean own = executedIn == leadingTerm;
+        boolean own = ByteBuffer.wrap(entry).getLong() == leadingTerm;
         if (failure.happened() || (leadingTerm != NOT_LEADING && !own)) {
             depose(new IllegalStateException("another member leads"));
             return false;
         }
-        if (!entries.accept(inTerm, executedIn, itsNumber, entry)) {
+        if (!entries.accept(inTerm, entry)) {
             if (own) {
                 depose(new IllegalStateException("an operation was not agreed on"));
             }
             return true;
         }
-        entries.apply(own ? null : replayer);
+        // The leader has executed its own operations, so only its log lacks them.
+        Replayer target = own ? this::appendReplayed : replayer;
+        entries.apply(!own, record -> {
+            log.awaitCapacity(record.bytes());
+            target.replay(record);
+        });
+        log.nudge();
         if (own) {
-            release(itsNumber);
+            release(entries.number());
         }
         return true;
     }

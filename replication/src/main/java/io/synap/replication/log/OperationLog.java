@@ -5,6 +5,8 @@ import io.synap.replication.history.SequenceVector;
 import java.io.IOException;
 import java.time.Clock;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -95,6 +97,28 @@ public final class OperationLog implements Journal, AutoCloseable {
     @Override
     public boolean hasRoomOnDisk(long bytes) {
         return bytes <= options.inlineBytesMax() || chain.hasRoomFor(bytes);
+    }
+
+    /** Waits until {@link #hasRoom} is true. Not for event loops. */
+    public void awaitCapacity(long bytes) throws IOException {
+        while (!hasRoom(bytes)) {
+            if (failed()) {
+                throw new IOException("the log has failed", failure());
+            }
+            if (isStepped()) {
+                step();
+                continue;
+            }
+            CountDownLatch room = new CountDownLatch(1);
+            whenRoom(room::countDown);
+            nudge();
+            try {
+                var _ = room.await(1, TimeUnit.SECONDS);
+            } catch (InterruptedException stopping) {
+                Thread.currentThread().interrupt();
+                throw new IOException("the server is stopping", stopping);
+            }
+        }
     }
 
     @Override

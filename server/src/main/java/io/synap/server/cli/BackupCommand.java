@@ -6,6 +6,7 @@ import io.synap.cli.output.JsonReading;
 import io.synap.client.tls.TlsFiles;
 import io.synap.protocol.text.FilePaths;
 import io.synap.replication.backup.Backup;
+import io.synap.replication.backup.BackupReport;
 import io.synap.replication.files.DiskFiles;
 import io.synap.server.config.HttpConfig;
 import io.synap.server.config.SynapConfig;
@@ -49,6 +50,9 @@ final class BackupCommand implements Callable<Integer> {
             description = "The running server, on this machine. Default: $SYNAP_SERVER if there is no other option,"
                     + " then the one that the settings describe.")
     private Optional<String> server = Optional.empty();
+
+    @Option(names = "--applied-only", description = RecoverCommand.APPLIED_ONLY)
+    private boolean appliedOnly;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -96,7 +100,9 @@ final class BackupCommand implements Callable<Integer> {
 
     private int copy(Path folder) throws IOException {
         DataFolders.refuseForeign(folder);
-        System.out.println(Backup.create(folder, new DiskFiles(), target).describe());
+        BackupReport report = Backup.create(folder, new DiskFiles(), target, !appliedOnly);
+        System.out.println(report.describe());
+        report.warnings().forEach(each -> System.err.println(BackupReport.WARNING + each));
         return ExitCodes.OK;
     }
 
@@ -147,6 +153,9 @@ final class BackupCommand implements Callable<Integer> {
             }
             // The message begins with the folder, which ends with the name.
             String message = JsonReading.parse(answer.body()).get("message").text();
+            message.lines()
+                    .filter(line -> line.startsWith(BackupReport.WARNING))
+                    .forEach(System.err::println);
             return Optional.of(Path.of(message.substring(0, message.indexOf(name) + name.length())));
         } catch (ConnectException refused) {
             return Optional.empty();

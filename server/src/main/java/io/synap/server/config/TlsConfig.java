@@ -1,6 +1,8 @@
 package io.synap.server.config;
 
+import io.synap.replication.consensus.Group;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /** The section {@code tls}: encrypted connections. */
 @Section("TLS, with certificates from PEM files. The server reads changed files without a restart.")
@@ -35,5 +37,10 @@ public record TlsConfig(
     /** Whether any port uses TLS. */
     public boolean isUsed() {
         return http || resp || replication;
+    }
+
+    /** The certificates for the connections between members; null for none. */
+    public Group.@Nullable Tls ofMembers() {
+        return replication ? new Group.Tls(key.toFile(), certificate.toFile(), primaryCa.toFile()) : null;
     }
 }

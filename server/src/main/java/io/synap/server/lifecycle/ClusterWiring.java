@@ -12,7 +12,6 @@ import io.synap.server.cluster.Membership;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.config.TlsConfig;
 import io.synap.server.node.FeatureLevel;
 import io.synap.server.node.Node;
 import io.synap.server.replica.Replication;
@@ -74,7 +73,7 @@ final class ClusterWiring {
             throw new ConfigException(
                     List.of("cluster.nodes: two members have the same name or address; give each its own"));
         }
-        return new Group(members, config.tls().replication() ? tls(config.tls()) : null);
+        return new Group(members, config.tls().ofMembers());
     }
 
     /** Returns what ends the membership. */
@@ -152,12 +151,5 @@ final class ClusterWiring {
         byte[] known = String.join(",", config.cluster().nodes()).getBytes(StandardCharsets.UTF_8);
         return new SplittableRandom(
                 ByteBuffer.wrap(secret.proof("hash seed", known, new byte[0])).getLong());
-    }
-
-    private static Group.Tls tls(TlsConfig files) {
-        return new Group.Tls(
-                files.key().toFile(),
-                files.certificate().toFile(),
-                files.primaryCa().toFile());
     }
 }

@@ -5,7 +5,6 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.NameText;
 import io.synap.replication.Persistence;
-import io.synap.replication.backup.BackupReport;
 import io.synap.replication.consensus.Group;
 import io.synap.replication.log.LogRoom;
 import io.synap.replication.log.OperationLog;
@@ -78,6 +77,8 @@ import org.jspecify.annotations.Nullable;
  * Creates the settings of the HTTP server, and provides what its routes need from the rest of the server. Thread-safe.
  */
 final class HttpWiring implements Admin {
+    private static final String RUNBOOK =
+            "; start a majority of the members, or if it is lost, see docs/operations/lost-majority.md";
     private static final List<String> SECTIONS = List.of("server", "memory", "persistence", "stats", "keyspace");
 
     private final SynapConfig config;
@@ -253,7 +254,7 @@ final class HttpWiring implements Admin {
         if (config.cluster().enabled()
                 && storage.node().role() == Role.REPLICA
                 && storage.node().primary() == null) {
-            return new Readiness(false, "the cluster has no leader, or this member does not reach it");
+            return new Readiness(false, "the cluster has no leader, or this member does not reach it" + RUNBOOK);
         }
         Persistence persistence = storage.persistence();
         if (persistence == null) {
@@ -266,7 +267,7 @@ final class HttpWiring implements Admin {
         Leadership cluster = storage.node().leadership();
         if (cluster != null && cluster.missesLeader()) {
             // Still ready: its requests wait for the next leader.
-            return new Readiness(true, "this member does not hear the leader");
+            return new Readiness(true, "this member does not hear the leader" + RUNBOOK);
         }
         LogRoom room = persistence.log().room();
         if (room != LogRoom.ENOUGH) {
@@ -338,7 +339,7 @@ final class HttpWiring implements Admin {
 
     @Override
     public CompletionStage<String> backup(String name, Requester by) {
-        return operations.backup(name, by).thenApply(BackupReport::describe);
+        return operations.backup(name, by).thenApply(operations::describe);
     }
 
     @Override

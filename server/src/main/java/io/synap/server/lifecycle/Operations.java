@@ -14,6 +14,8 @@ import io.synap.server.completion.Requester;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.node.Expiry;
+import io.synap.server.node.Leadership;
+import io.synap.server.node.Role;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -120,6 +122,16 @@ final class Operations {
             ensureAbsent(target);
             throw failed;
         }
+    }
+
+    /** The message about a backup. A member without a leader does not learn which of its last entries are committed. */
+    String describe(BackupReport report) {
+        Leadership cluster = storage.node().leadership();
+        return cluster == null || storage.node().role() == Role.PRIMARY || cluster.isHeard()
+                ? report.describe()
+                : report.describe() + "\n" + BackupReport.WARNING
+                        + "this member hears no leader, so acknowledged writes may be missing; stop it, and back up"
+                        + " its folder";
     }
 
     /** An interrupted backup does not count: the next one with its name replaces it. */

@@ -6,8 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.synap.scripts.Script;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -58,8 +56,8 @@ final class ExamplesTest {
     void start() throws IOException {
         folder = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "examples")
                 .toAbsolutePath();
-        ports.put(SYSLOG_PORT, freePort());
-        ports.put(REDIS_PORT, freePort());
+        ports.put(SYSLOG_PORT, Server.freePort());
+        ports.put(REDIS_PORT, Server.freePort());
         server = Server.start(folder, "--set 'logs.allowed_ports=[" + ports.get(SYSLOG_PORT) + "]'");
         ports.putAll(server.ports());
         for (Page page : pages) {
@@ -81,12 +79,6 @@ final class ExamplesTest {
     @AfterAll
     void stop() {
         server.close();
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     private Terminal terminal(Page page) throws IOException {

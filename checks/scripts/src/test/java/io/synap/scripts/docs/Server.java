@@ -9,6 +9,8 @@ import io.synap.scripts.Script;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -40,6 +42,12 @@ record Server(Process process, int httpPort, int respPort) implements AutoClosea
         } catch (RuntimeException | AssertionError e) {
             process.destroyForcibly();
             throw e;
+        }
+    }
+
+    static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
         }
     }
 

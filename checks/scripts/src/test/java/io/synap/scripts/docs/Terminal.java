@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.synap.scripts.Script;
-import java.time.Duration;
 import java.util.Map;
 import java.util.regex.Pattern;
 
@@ -40,14 +39,14 @@ record Terminal(Shell shell, Map<Integer, Integer> ports) {
                 assertThat(ended.printed().lines()).as(block.place()).containsSubsequence(block.announced());
             }
         }
-        for (Block.Typed typed : block.typed()) {
-            if (block.marked(Block.EVENTUALLY)) {
-                await().atMost(Duration.ofSeconds(30))
-                        .pollInSameThread()
-                        .untilAsserted(() -> type(block.place(), typed));
-            } else {
-                type(block.place(), typed);
-            }
+        block.typed().forEach(each -> type(block, each));
+    }
+
+    void type(Block block, Block.Typed typed) {
+        if (block.marked(Block.EVENTUALLY)) {
+            await().atMost(Shell.TIME_MAX).pollInSameThread().untilAsserted(() -> type(block.place(), typed));
+        } else {
+            type(block.place(), typed);
         }
     }
 

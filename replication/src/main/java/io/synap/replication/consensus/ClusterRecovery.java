@@ -1,0 +1,187 @@
+package io.synap.replication.consensus;
+
+import io.synap.protocol.Slots;
+import io.synap.protocol.state.StateMachine;
+import io.synap.replication.Persistence;
+import io.synap.replication.PersistenceOptions;
+import io.synap.replication.clock.KeptTime;
+import io.synap.replication.copy.Following;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.files.TextFile;
+import io.synap.replication.history.History;
+import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.RecordBuilder;
+import io.synap.replication.snapshot.SnapshotOptions;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.util.FileUtils;
+import org.apache.ratis.util.SizeInBytes;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns the folder of a stopped member into a cluster with one voter, after the majority was lost. Confined to one thread. A recovery
+ * that was interrupted can be repeated; until then no member starts on the folder.
+ */
+public final class ClusterRecovery implements Closeable {
+    /**
+     * The result that a recovery would have.
+     *
+     * @param members those of the former cluster
+     * @param newest when the folder received its last data
+     * @param missingEntries how many committed entries the folder is known to lack; it can lack more
+     */
+    public record Plan(List<Member> members, RaftLogTail.Summary tail, Instant newest, long missingEntries) {}
+
+    private static final String TITLE = "synap-recovering 1\n";
+
+    /** Begins the name of the folder that keeps the former Raft log. */
+    private static final String FORMER = "consensus-former-";
+
+    private final FileStore files;
+    private final Path directory;
+    private final StateMachine machine;
+    private final Clock clock;
+    private final RandomGenerator random;
+    private final Persistence data;
+    private final RaftGroupId next;
+
+    /** Null if an interrupted recovery has moved the former Raft log already. */
+    private final @Nullable RaftGroupId former;
+
+    /**
+     * Locks the folder, and loads its data into an empty state machine, as a start does.
+     *
+     * @throws IOException if the folder is in use, damaged, fenced, or not that of a voter
+     */
+    public ClusterRecovery(FileStore files, Path directory, StateMachine machine, Clock clock, RandomGenerator random)
+            throws IOException {
+        this.files = files;
+        this.directory = directory;
+        this.machine = machine;
+        this.clock = clock;
+        this.random = random;
+        Fence.ensureNotFenced(files, directory);
+        RaftGroupId id = Consensus.idOf(files, directory);
+        Path marker = directory.resolve(Fence.RECOVERING);
+        if (files.exists(marker)) {
+            next = RaftGroupId.valueOf(UUID.fromString(
+                    TextFile.read(files, marker).substring(TITLE.length()).strip()));
+        } else if (id == null || Following.hasFollowed(files, directory)) {
+            throw new IOException(
+                    directory + " is not the folder of a voter. To use the data of a spare, a replica or a"
+                            + " single server, restore a backup of it, and start that with cluster.keep_data");
+        } else {
+            next = Fence.next(id, random);
+        }
+        former = next.equals(id) ? null : id;
+        PersistenceOptions options = new PersistenceOptions(
+                RaftLogTail.LOG_OPTIONS,
+                new SnapshotOptions(Long.MAX_VALUE, 0, 0, 1),
+                Runtime.getRuntime().availableProcessors(),
+                true);
+        data = Persistence.open(directory, options, files, machine, clock, random);
+    }
+
+    /**
+     * Examines the folder, and asks the former members.
+     *
+     * @throws IOException if one of them runs: it can have a longer log, a quorum, or the recovered cluster
+     */
+    public Plan plan(Group.@Nullable Tls tls) throws IOException {
+        RaftLogTail.Summary tail =
+                RaftLogTail.read(files, directory, data.recovery().sequences(), _ -> {});
+        long time = IntStream.range(0, Slots.SHARDS).mapToLong(machine::time).reduce(tail.timeMillis(), Math::max);
+        Instant newest =
+                Instant.ofEpochMilli(time + KeptTime.read(files, directory).wallAheadMillis());
+        if (former == null) {
+            return new Plan(List.of(), tail, newest, 0);
+        }
+        List<Member> members = Consensus.storedMembers(directory, former);
+        for (Map.Entry<String, RaftGroupId> each :
+                new Group(members, tls).clusterIds("").entrySet()) {
+            if (Fence.supersedes(each.getValue(), former)) {
+                throw new IOException("the cluster was recovered already, and " + each.getKey()
+                        + " is its member; start this server with an empty folder (--data)");
+            }
+            if (each.getValue().equals(former)) {
+                throw new IOException(
+                        "the member " + each.getKey() + " runs. If a majority can run, start it: that loses"
+                                + " nothing. Otherwise stop all members, and recover the one with the last entry");
+            }
+        }
+        Roll roll = new Roll();
+        roll.read(files, Consensus.folder(directory, former));
+        return new Plan(members, tail, newest, Math.max(0, roll.highest() - tail.index()));
+    }
+
+    /** @param withTail whether the cluster gets the {@link RaftLogTail} */
+    public void recover(boolean withTail) throws IOException {
+        // First: with uncommitted operations, the folder must never return to the former cluster.
+        TextFile.write(files, directory, Fence.RECOVERING, TITLE + next.getUuid() + "\n");
+        Path raft = directory.resolve(Place.FOLDER);
+        if (former != null) {
+            if (withTail) {
+                applyTail();
+            }
+            // Lost writes had versions and offsets that clients may hold.
+            var _ = data.promote();
+            files.rename(raft, directory.resolve(FORMER + former.getUuid()));
+            files.syncDirectory(directory);
+        }
+        Place.FIRST.keep(files, directory);
+        FileUtils.deleteFully(raft);
+        try (RaftStorage storage = RaftStorage.newBuilder()
+                .setDirectory(Consensus.folder(directory, next).toFile())
+                .setOption(RaftStorage.StartupOption.FORMAT)
+                .setStorageFreeSpaceMin(SizeInBytes.ZERO)
+                .build()) {
+            storage.initialize();
+            new EntryFolder(files, storage.getStorageDir().getCurrentDir().toPath(), System::nanoTime).sync();
+        }
+        new Seat(files, directory, false, 0).taken();
+        files.delete(directory.resolve(Fence.RECOVERING));
+        files.syncDirectory(directory);
+    }
+
+    private void applyTail() throws IOException {
+        SequenceVector logged = data.recovery().sequences();
+        // The former cluster can have committed other operations instead, so its replicas share no history with the
+        // tail.
+        var _ = data.manifest()
+                .change(own -> own.branched(HistoryId.random(random), logged, History.Cause.REPAIR, clock.millis()));
+        var _ = RaftLogTail.read(files, directory, logged, record -> {
+            replay(record);
+            data.log().awaitCapacity(record.bytes());
+            var _ = data.log().append(record);
+        });
+    }
+
+    private void replay(RecordBuilder record) throws IOException {
+        try {
+            for (int i = 0; i < record.count(); i++) {
+                machine.replay(record.shard(i), record.sequence(i), record.time(), record.operation(i));
+            }
+        } catch (RuntimeException wrong) {
+            throw new IOException(
+                    "an operation in the Raft log does not apply to the data (" + wrong.getMessage()
+                            + "); repeat the command with --applied-only",
+                    wrong);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        data.close();
+    }
+}

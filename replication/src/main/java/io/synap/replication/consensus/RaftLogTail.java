@@ -1,0 +1,118 @@
+package io.synap.replication.consensus;
+
+import io.synap.replication.copy.Following;
+import io.synap.replication.damage.DamagedException;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.AgreedEntries;
+import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.log.LogOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entries of a stopped member's Raft log that its operation log lacks. A follower learns of a commit only after the leader has
+ * acknowledged it, so the tail can contain acknowledged writes, and also writes that were never committed. Confined to one thread.
+ */
+public final class RaftLogTail {
+    /**
+     * The content of a tail.
+     *
+     * @param term of the last entry
+     * @param index of the last entry; -1 for none
+     * @param timeMillis the cluster's time at the last entry; 0 if it is not known
+     * @param damage why the entries after the last one cannot be read; empty if there are none
+     */
+    public record Summary(long term, long index, long operations, long timeMillis, String damage) {
+        /** The lines that a user of the tail must read. */
+        public List<String> warnings() {
+            List<String> all = new ArrayList<>();
+            if (operations > 0) {
+                all.add(operations
+                        + " operations come from the tail of the Raft log; they may include writes that were"
+                        + " never acknowledged");
+            }
+            if (!damage.isEmpty()) {
+                all.add("the Raft log is unusable after entry " + index + ", so acknowledged writes may be missing: "
+                        + damage);
+            }
+            return all;
+        }
+    }
+
+    /** For an operation log to which one thread appends a tail. */
+    public static final LogOptions LOG_OPTIONS =
+            new LogOptions(FsyncPolicy.OS, 1 << 20, 64 << 10, 2, 64 << 20, 64 << 20, 1_000);
+
+    private final AgreedEntries entries;
+    private final AgreedEntries.RecordSink sink;
+    private long term;
+    private long index = -1;
+    private long operations;
+
+    private RaftLogTail(AgreedEntries entries, AgreedEntries.RecordSink sink) {
+        this.entries = entries;
+        this.sink = sink;
+    }
+
+    /**
+     * Passes the records of the tail in order, by the same rules as a running member. It changes no file.
+     *
+     * @param logged the sequences that the operation log has
+     */
+    public static Summary read(FileStore files, Path directory, SequenceVector logged, AgreedEntries.RecordSink sink)
+            throws IOException {
+        try (AgreedEntries entries = new AgreedEntries(logged)) {
+            RaftLogTail tail = new RaftLogTail(entries, sink);
+            String damage = "";
+            try {
+                // During a full sync the data comes from another member, and the Raft log is outdated.
+                if (files.exists(directory.resolve(Place.FOLDER)) && !Following.hasFollowed(files, directory)) {
+                    tail.readAfter(Place.of(files, directory), directory, logged);
+                }
+            } catch (DamagedException damaged) {
+                damage = damaged.describe();
+            }
+            return new Summary(tail.term, tail.index, tail.operations, entries.time(), damage);
+        }
+    }
+
+    private void readAfter(@Nullable Place applied, Path directory, SequenceVector logged) throws IOException {
+        Place place = applied == null ? new Place(0, -1, 0, 0, SequenceVector.ZERO) : applied;
+        term = place.term();
+        index = place.index();
+        SequenceVector reached = place.sequences();
+        if (reached != null && !reached.isWithin(logged)) {
+            throw new DamagedException(directory.resolve(Place.NAME), 0, "the operation log ends before this entry");
+        }
+        entries.continueAfter(place.executed(), place.number(), reached);
+        for (Path file : EntryFile.after(directory.resolve(Place.FOLDER), index)) {
+            EntryFile.read(file, entry -> take(file, entry));
+        }
+    }
+
+    private void take(Path file, LogEntryProto entry) throws IOException {
+        // A full sync can leave uncommitted entries of an earlier term behind.
+        if (entry.getIndex() <= index || entry.getTerm() < term) {
+            return;
+        }
+        if (entry.getIndex() != index + 1) {
+            throw new DamagedException(file, 0, "entry " + (index + 1) + " is missing");
+        }
+        if (entry.hasStateMachineLogEntry()
+                && entries.accept(
+                        entry.getTerm(),
+                        entry.getStateMachineLogEntry().getLogData().toByteArray())) {
+            entries.apply(false, record -> {
+                sink.accept(record);
+                operations += record.count();
+            });
+        }
+        term = entry.getTerm();
+        index = entry.getIndex();
+    }
+}

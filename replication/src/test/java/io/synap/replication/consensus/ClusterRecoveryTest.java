@@ -1,0 +1,244 @@
+package io.synap.replication.consensus;
+
+import static io.synap.replication.Conditions.awaitTrue;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.synap.protocol.operation.OperationCodec;
+import io.synap.replication.FakeState;
+import io.synap.replication.Operations;
+import io.synap.replication.TestNode;
+import io.synap.replication.backup.Backup;
+import io.synap.replication.backup.BackupReport;
+import io.synap.replication.files.DiskFiles;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.AgreedLog;
+import io.synap.replication.log.FsyncPolicy;
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The survivor has applied the first of four writes. Its Raft log has three of them, and a part of the last. */
+@Timeout(120)
+final class ClusterRecoveryTest {
+    private static final int SHARD = 1;
+
+    /** Such a value needs two entries. */
+    private static final int LARGE_BYTES = 3 << 19;
+
+    @TempDir
+    static Path original;
+
+    @TempDir
+    Path folder;
+
+    private final FileStore files = new DiskFiles();
+
+    @BeforeAll
+    static void loseMajority() throws IOException {
+        List<byte[]> entries = new CopyOnWriteArrayList<>();
+        try (TestNode node = open(original);
+                AgreedLog log = new AgreedLog(node.log(), RaftLogTail.LOG_OPTIONS, SequenceVector.ZERO, 0);
+                NativeBuffer buffer = new NativeBuffer(2 * LARGE_BYTES)) {
+            log.lead(1, entries::add);
+            int[] sizes = {1, LARGE_BYTES, 1, LARGE_BYTES};
+            int[] entriesAfter = {1, 3, 4, 5};
+            for (int i = 0; i < sizes.length; i++) {
+                int length = OperationCodec.encode(Operations.set("key" + i, new byte[sizes[i]]), buffer.address());
+                log.append(SHARD, i + 1, 1_000L * (i + 1), buffer.address(), length);
+                log.nudge();
+                int expected = entriesAfter[i];
+                awaitTrue(() -> entries.size() == expected);
+                if (i == 0) {
+                    log.agreed(1, entries.getFirst(), _ -> {});
+                }
+            }
+        }
+        ScriptedFollower member = new ScriptedFollower(original);
+        member.ratis.appendEntries(member.append(ScriptedFollower.LEADER, 1, null, entries.toArray(byte[][]::new)));
+        member.stop();
+    }
+
+    private static TestNode open(Path directory) throws IOException {
+        return new TestNode(directory, new DiskFiles(), TestNode.options(FsyncPolicy.OS), System.nanoTime());
+    }
+
+    private static long operations(Path directory) throws IOException {
+        try (TestNode node = open(directory)) {
+            return node.state().operations(SHARD);
+        }
+    }
+
+    private Path survivor(String name) throws IOException {
+        try (Stream<Path> all = Files.walk(original)) {
+            for (Path each : all.toList()) {
+                Files.copy(each, folder.resolve(name).resolve(original.relativize(each)));
+            }
+        }
+        return folder.resolve(name);
+    }
+
+    private static ClusterRecovery recovery(FileStore store, Path directory) throws IOException {
+        return new ClusterRecovery(store, directory, new FakeState(), Clock.systemUTC(), new SecureRandom());
+    }
+
+    private static void recover(FileStore store, Path directory) throws IOException {
+        try (ClusterRecovery recovery = recovery(store, directory)) {
+            recovery.recover(true);
+        }
+    }
+
+    private RaftGroupId id(Path directory) throws IOException {
+        return Objects.requireNonNull(Consensus.idOf(files, directory));
+    }
+
+    @Test
+    void aBackupHasTheCompleteWritesOfTheTail() throws IOException {
+        Path survivor = survivor("a");
+
+        BackupReport report = Backup.create(survivor, files, folder.resolve("backup"));
+        Backup.create(survivor, files, folder.resolve("applied"), false);
+
+        assertThat(report.warnings()).singleElement().asString().contains("2 operations", "never acknowledged");
+        assertThat(operations(folder.resolve("backup"))).isEqualTo(3);
+        assertThat(operations(folder.resolve("applied"))).isOne();
+        assertThat(operations(survivor)).isOne();
+    }
+
+    @Test
+    void aDamagedTailIsReportedAndUsedUpToTheDamage() throws IOException {
+        Path survivor = survivor("a");
+        Path file = EntryFile.after(survivor.resolve(Place.FOLDER), -1).getFirst();
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("key2")] ^= 1;
+        Files.write(file, bytes);
+
+        BackupReport report = Backup.create(survivor, files, folder.resolve("backup"));
+
+        assertThat(report.warnings()).last().asString().contains("unusable after entry 2");
+        assertThat(operations(folder.resolve("backup"))).isEqualTo(2);
+    }
+
+    @Test
+    void thePlanSaysWhatIsMissingAndKeepsTheMember() throws IOException {
+        Path survivor = survivor("a");
+        Roll roll = new Roll();
+        roll.confirms("b", 11);
+        roll.keep(files, Consensus.folder(survivor, id(survivor)));
+
+        try (ClusterRecovery recovery = recovery(files, survivor)) {
+            ClusterRecovery.Plan plan = recovery.plan(null);
+
+            assertThat(plan.tail()).isEqualTo(new RaftLogTail.Summary(1, 4, 2, 3_000, ""));
+            assertThat(plan.missingEntries()).isEqualTo(7);
+        }
+        assertThat(id(survivor)).isEqualTo(id(original));
+        assertThat(operations(survivor)).isOne();
+    }
+
+    @Test
+    void aRecoveryThatFailsAtAnyStepCanBeRepeated() throws IOException {
+        int interrupted = 0;
+        for (int step = 1; ; step++) {
+            Path survivor = survivor("step" + step);
+            AtomicInteger left = new AtomicInteger(step);
+            Throwable failure = catchThrowable(() -> recover(failingAfter(left), survivor));
+            if (failure == null) {
+                break;
+            }
+            assertThat(failure).hasStackTraceContaining("the disk has failed");
+            if (Files.exists(survivor.resolve(Fence.RECOVERING))) {
+                interrupted++;
+                assertThatThrownBy(() -> Fence.ensureOpen(files, survivor)).hasMessageContaining("was interrupted");
+            } else if (id(survivor).equals(id(original))) {
+                assertThat(operations(survivor)).as("step %d", step).isOne();
+            }
+
+            recover(files, survivor);
+
+            Fence.ensureOpen(files, survivor);
+            assertThat(Fence.supersedes(id(survivor), id(original))).isTrue();
+            assertThat(operations(survivor)).as("step %d", step).isEqualTo(3);
+        }
+        assertThat(interrupted).isGreaterThan(5);
+    }
+
+    private FileStore failingAfter(AtomicInteger left) {
+        InvocationHandler failing = (_, method, arguments) -> {
+            if (method.getName().matches("rename|syncDirectory") && left.decrementAndGet() <= 0) {
+                throw new IOException("the disk has failed");
+            }
+            return method.invoke(files, arguments);
+        };
+        return (FileStore)
+                Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {FileStore.class}, failing);
+    }
+
+    @Test
+    void onlyALaterGenerationOfTheSameClusterFences() {
+        Random random = new Random(1);
+        RaftGroupId first = RaftGroupId.randomId();
+        RaftGroupId second = Fence.next(first, random);
+
+        assertThat(Fence.supersedes(Fence.next(second, random), first)).isTrue();
+        assertThat(Fence.supersedes(first, second)).isFalse();
+        assertThat(Fence.next(first, random)).isNotEqualTo(second).matches(twin -> !Fence.supersedes(twin, second));
+        assertThat(Fence.supersedes(Fence.next(RaftGroupId.randomId(), random), first))
+                .isFalse();
+    }
+
+    @Test
+    @Tag("slow")
+    void aFormerMajorityThatStillRunsIsFenced() throws IOException {
+        List<Member> listed = LocalMember.threeOnFreePorts();
+        List<LocalMember> running = new ArrayList<>();
+        try {
+            for (Member each : listed) {
+                running.add(new LocalMember(listed, each.name(), folder));
+            }
+            awaitTrue(60, () -> running.stream().allMatch(each -> each.term > 0 || each.leader != null));
+            running.removeFirst().close();
+            recover(files, folder.resolve("a"));
+
+            try (LocalMember recovered = new LocalMember(listed, "a", folder)) {
+                while (!running.isEmpty()) {
+                    awaitTrue(60, () -> running.stream().anyMatch(each -> each.failure != null));
+                    LocalMember stopped = running.stream()
+                            .filter(each -> each.failure != null)
+                            .findFirst()
+                            .orElseThrow();
+                    assertThat(stopped.failure).hasMessageContaining("this member is fenced");
+                    running.remove(stopped);
+                    stopped.close();
+                }
+                awaitTrue(() -> recovered.term > 0);
+                assertThat(recovered.failure).isNull();
+            }
+        } finally {
+            for (LocalMember each : running) {
+                each.close();
+            }
+        }
+    }
+}
