@@ -13,6 +13,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** A room whose events must keep their offsets, which have no gaps. Thread-safe. */
 final class Events implements ClusterLoad {
 
+    /** The data of the first event. */
+    static final String FIRST = "\"e1\"";
+
     private static final int PAGE = 100;
 
     private final String room;

@@ -103,11 +103,14 @@ public final class PauseAgent implements ClassFileTransformer {
     }
 
     /** Called before the member handles a Raft RPC. */
-    public static void receive(Object request) {
+    public static void receive(Object request) throws IOException {
         Message message = (Message) request;
         RaftRpcRequestProto header = (RaftRpcRequestProto)
                 message.getField(message.getDescriptorForType().findFieldByName("serverRequest"));
-        pauses.receive(header.getRequestorId().toStringUtf8().split("_", 2)[0], member);
+        pauses.receive(
+                header.getRequestorId().toStringUtf8().split("_", 2)[0],
+                member,
+                () -> message.toByteString().toStringUtf8());
     }
 
     /** Called when the member becomes the leader. */

@@ -35,7 +35,7 @@ final class PauseRun {
     private static final Duration CANDIDACY = Duration.ofMillis(4_200);
 
     /** How long the released thread runs before the next step. */
-    private static final Duration HEAD_START = Duration.ofMillis(400);
+    private static final Duration HEAD_START = Duration.ofMillis(700);
 
     private static final Duration CLIENT_PAUSE = Duration.ofMillis(100);
     private static final int REPLY_MILLIS_MAX = 30_000;
@@ -120,7 +120,11 @@ final class PauseRun {
         };
         members.write("probe", tag);
         members.awaitOnAll("probe", tag);
-        pauses.arm(point, targets);
+        if (point.trigger == Trigger.WRITE && targets[0] == follower) {
+            pauses.armAtFirstEvent(point, follower);
+        } else {
+            pauses.arm(point, targets);
+        }
         trigger(targets[0]);
         if (!within(outageMax, () -> pauses.isHeld(point))) {
             throw new AssertionError("no thread has reached " + point.owner + "." + point.method);
@@ -134,7 +138,7 @@ final class PauseRun {
         switch (point.trigger) {
             case WRITE -> {
                 if (schedule.rivalLags()) {
-                    pauses.cut(leader, rival);
+                    pauses.cutAtFirstEvent(leader, rival);
                 }
                 start(() -> request(leader, (client, _) -> events.publish(client), new Random(schedule.seed())));
                 if (point == PausePoint.QUORUM_CHECK) {

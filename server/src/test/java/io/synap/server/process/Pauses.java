@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 
 /**
  * Holds threads and Raft RPCs of the members whose data folders are in one folder. Thread-safe. The test and each member's
@@ -53,6 +54,17 @@ final class Pauses {
         }
     }
 
+    /** As {@link #arm}, from when the member receives the entry with the first of the {@link Events}. */
+    void armAtFirstEvent(PausePoint point, int member) throws IOException {
+        arm(point);
+        Files.createSymbolicLink(deferred("n" + member), armed(point, "n" + member));
+    }
+
+    /** As {@link #cut}, from that entry on. */
+    void cutAtFirstEvent(int from, int to) throws IOException {
+        Files.createSymbolicLink(deferred("n" + to), link("n" + from, "n" + to));
+    }
+
     boolean isHeld(PausePoint point) {
         return Files.isSymbolicLink(held(point));
     }
@@ -87,6 +99,7 @@ final class Pauses {
 
     private void healExcept(int member) throws IOException {
         for (int from = 0; from < ClusterProcesses.COUNT; from++) {
+            Files.deleteIfExists(deferred("n" + from));
             for (int to = 0; to < ClusterProcesses.COUNT; to++) {
                 if (from != member && to != member) {
                     Files.deleteIfExists(link("n" + from, "n" + to));
@@ -128,7 +141,11 @@ final class Pauses {
         }
     }
 
-    void receive(String from, String to) {
+    void receive(String from, String to, Supplier<String> content) throws IOException {
+        if (Files.isSymbolicLink(deferred(to)) && content.get().contains(Events.FIRST)) {
+            // This creates the file that the link names.
+            Files.writeString(deferred(to), "");
+        }
         awaitDeletion(link(from, to));
     }
 
@@ -154,6 +171,10 @@ final class Pauses {
 
     private Path armed(PausePoint point, String member) {
         return folder.resolve(point + "-" + member);
+    }
+
+    private Path deferred(String member) {
+        return folder.resolve("deferred-" + member);
     }
 
     private Path held(PausePoint point) {
