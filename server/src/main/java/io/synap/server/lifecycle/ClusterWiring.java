@@ -22,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -30,7 +31,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Lets the server take part in a cluster. No state. */
-final class ClusterWiring {
+public final class ClusterWiring {
     /** How a server becomes a member of its cluster. */
     @FunctionalInterface
     interface Joining {
@@ -51,6 +52,15 @@ final class ClusterWiring {
     private static final List<String> LIMITS = List.of("limits.", "memory.", "rate_limit.");
 
     private ClusterWiring() {}
+
+    /** The role of a member, {@code leader} or {@code follower}; empty while it knows no leader. */
+    public static String role(SynapServer member) {
+        Node node = member.storage().node();
+        if (!node.isBehindLeader()) {
+            return "leader";
+        }
+        return Objects.requireNonNull(node.leadership()).otherLeader() == null ? "" : "follower";
+    }
 
     /**
      * The cluster that the configuration names; null for none.
@@ -97,6 +107,7 @@ final class ClusterWiring {
                     storage,
                     () -> setup(storage.node(), limits),
                     ports.get(),
+                    copies::sourcePass,
                     restart);
             copy.start();
             // It copies the data of a member that has a leader.
@@ -111,7 +122,7 @@ final class ClusterWiring {
                 agreed,
                 () -> setup(storage.node(), limits),
                 ports,
-                copies::port,
+                copies,
                 restart));
         features.connect(membership.groups());
         membership.start();
