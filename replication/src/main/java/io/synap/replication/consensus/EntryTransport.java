@@ -38,7 +38,7 @@ final class EntryTransport implements RpcType {
 
             @Override
             public LogAppender newLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo member) {
-                guard.ensureElected(server.getInfo().getCurrentTerm());
+                guard.ensureElected(server.getInfo());
                 return new GrpcLogAppender(server, leader, member) {
                     // Only the polling uses this method.
                     @Override

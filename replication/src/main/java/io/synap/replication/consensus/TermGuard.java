@@ -9,16 +9,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.IOUtils;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -36,8 +40,8 @@ final class TermGuard {
         T call() throws IOException;
     }
 
-    /** Ratis' request timeout: the sender has given up by then. */
-    private static final long LOCK_SECONDS_MAX = 3;
+    /** Ratis' request timeout, after which the sender has given up. It is above the election timeout. */
+    private static final long WAIT_SECONDS_MAX = 3;
 
     private static final long NO_TERM = Long.MAX_VALUE;
 
@@ -50,8 +54,8 @@ final class TermGuard {
     /** The term at the start of the running RPC, if that RPC can wait for an election thread. */
     private volatile long rpcTerm = NO_TERM;
 
-    /** Why this member was not allowed to lead. Guarded by this. */
-    private @Nullable RuntimeException refusal;
+    /** Why this member must restart before it takes part again. */
+    private volatile @Nullable RuntimeException refusal;
 
     /** @param restart restarts this member; must not wait */
     TermGuard(Consumer<Throwable> restart) {
@@ -83,82 +87,155 @@ final class TermGuard {
     private CompletableFuture<AppendEntriesReplyProto> append(RaftServer server, AppendEntriesRequestProto request)
             throws IOException {
         // This waits for a group that is being added. Ratis would append later, on another thread.
-        DivisionInfo member = info(server, request.getServerRequest());
-        if (request.getEntriesCount() == 0) {
+        RaftServer.Division member = division(server, request.getServerRequest());
+        long term = request.getLeaderTerm();
+        if (request.getEntriesCount() == 0
+                && member.getInfo().getLifeCycleState().isRunning()
+                && keepsRole(member, term)) {
             // A follower with a slow disk still answers its leader's heartbeats.
-            boolean keepsRole = member.isFollower()
-                    && member.getLifeCycleState().isRunning()
-                    && request.getLeaderTerm() <= member.getCurrentTerm();
-            return keepsRole ? server.appendEntriesAsync(request) : locked(() -> server.appendEntriesAsync(request));
+            return server.appendEntriesAsync(request);
         }
         return locked(() -> {
-            // Ratis confirms an entry that it receives twice at once. The flush index cannot tell whether it is on
-            // disk: until a truncation is done, it counts the truncated entries.
-            CompletableFuture<AppendEntriesReplyProto> reply =
-                    server.appendEntriesAsync(request).thenCombine(appended, (own, _) -> own);
-            appended = reply.handle((_, _) -> true);
-            return reply;
+            if (keepsRole(member, term)) {
+                return appendInOrder(server, request);
+            }
+            return CompletableFuture.completedFuture(endingCandidacy(
+                    member,
+                    term,
+                    () -> IOUtils.getFromFuture(appendInOrder(server, request), () -> "an append"),
+                    reply -> reply.getResult() != AppendResult.NOT_LEADER));
         });
+    }
+
+    private static boolean keepsRole(RaftServer.Division member, long leaderTerm) {
+        long term = member.getInfo().getCurrentTerm();
+        return leaderTerm < term || (leaderTerm == term && member.getInfo().isFollower());
+    }
+
+    /**
+     * Ratis confirms an entry that it receives twice at once. The flush index cannot tell whether that entry is on disk: until a
+     * truncation is done, it counts the truncated entries.
+     */
+    private CompletableFuture<AppendEntriesReplyProto> appendInOrder(
+            RaftServer server, AppendEntriesRequestProto request) throws IOException {
+        CompletableFuture<AppendEntriesReplyProto> reply =
+                server.appendEntriesAsync(request).thenCombine(appended, (own, _) -> own);
+        appended = reply.handle((_, _) -> true);
+        return reply;
     }
 
     private RequestVoteReplyProto vote(RaftServer server, RequestVoteRequestProto request) throws IOException {
         Rpc<RequestVoteReplyProto> vote = () -> server.requestVote(request);
-        return request.getPreVote() ? locked(vote) : endingCandidacy(info(server, request.getServerRequest()), vote);
+        if (request.getPreVote()) {
+            return locked(vote);
+        }
+        RaftServer.Division member = division(server, request.getServerRequest());
+        return locked(() -> endingCandidacy(
+                member,
+                request.getCandidateTerm(),
+                vote,
+                reply -> reply.getServerReply().getSuccess() || member.getInfo().isFollower()));
     }
 
     private InstallSnapshotReplyProto installSnapshot(RaftServer server, InstallSnapshotRequestProto request)
             throws IOException {
-        return endingCandidacy(info(server, request.getServerRequest()), () -> server.installSnapshot(request));
+        RaftServer.Division member = division(server, request.getServerRequest());
+        return locked(() -> endingCandidacy(
+                member,
+                request.getLeaderTerm(),
+                () -> server.installSnapshot(request),
+                reply -> reply.getResult() != InstallSnapshotResult.NOT_LEADER));
     }
 
-    /** Runs an RPC that can end a candidacy. Ratis returns from it only when the thread of that election has ended. */
-    private <T> T endingCandidacy(DivisionInfo member, Rpc<T> rpc) throws IOException {
-        return locked(() -> {
-            rpcTerm = member.getCurrentTerm();
-            try {
-                return rpc.call();
-            } finally {
-                restartIfRefused();
+    /**
+     * Runs an RPC that can end a candidacy. Its reply comes only when the thread of that election has ended. That thread does not take
+     * Ratis' monitor, so until then it can overwrite the stored term and vote with earlier ones.
+     *
+     * @param follows whether this member is a follower after this reply
+     */
+    private <T> T endingCandidacy(RaftServer.Division member, long senderTerm, Rpc<T> rpc, Predicate<T> follows)
+            throws IOException {
+        rpcTerm = member.getInfo().getCurrentTerm();
+        try {
+            T reply = rpc.call();
+            long term = Math.min(senderTerm, member.getInfo().getCurrentTerm());
+            if (follows.test(reply) && isOverwritten(member, term)) {
+                throw refuse("an earlier election has overwritten term " + term + " on disk");
             }
-        });
+            return reply;
+        } finally {
+            endRpc();
+        }
     }
 
-    private synchronized void restartIfRefused() {
+    private static boolean isOverwritten(RaftServer.Division member, long term) throws IOException {
+        if (member.getRaftLog().loadMetadata().getTerm() >= term) {
+            return false;
+        }
+        // Another thread can be between changing the term and storing it, under this monitor.
+        synchronized (member) {
+            return member.getRaftLog().loadMetadata().getTerm() < term;
+        }
+    }
+
+    private synchronized void endRpc() {
         rpcTerm = NO_TERM;
-        if (refusal != null) {
-            restart.accept(refusal);
+        notifyAll();
+        RuntimeException reason = refusal;
+        if (reason != null) {
+            restart.accept(reason);
         }
     }
 
     /**
      * Must be called before a leader writes its first entry. Ratis does not check the term again after it has counted the votes. So the
-     * late thread of an earlier election can make this member the leader of a term that another member has won.
+     * late thread of an earlier election can make this member the leader of a term that another member has won. This waits for such a
+     * thread, which ends within an election timeout unless it is the caller.
      *
-     * @throws IllegalStateException if such a thread may be running; this member restarts when it has ended
+     * @throws IllegalStateException if the member must not lead; it restarts when that thread has ended
      */
-    synchronized void ensureElected(long term) {
-        if (term > rpcTerm) {
-            refusal =
-                    new IllegalStateException("an election of term " + rpcTerm + " was still running in term " + term);
-            throw refusal;
+    synchronized void ensureElected(DivisionInfo member) {
+        long term = member.getCurrentTerm();
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS_MAX);
+        try {
+            while (term > rpcTerm && deadline - System.nanoTime() > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        }
+        if (term > rpcTerm || term != member.getCurrentTerm() || refusal != null) {
+            RuntimeException reason = refuse("an earlier election was still running in term " + term);
+            if (rpcTerm == NO_TERM) {
+                restart.accept(reason);
+            }
+            throw reason;
         }
     }
 
-    private static DivisionInfo info(RaftServer server, RaftRpcRequestProto request) throws IOException {
-        return server.getDivision(ProtoUtils.toRaftGroupId(request.getRaftGroupId()))
-                .getInfo();
+    private RuntimeException refuse(String reason) {
+        RuntimeException refused = new IllegalStateException(reason);
+        refusal = refused;
+        return refused;
+    }
+
+    private static RaftServer.Division division(RaftServer server, RaftRpcRequestProto request) throws IOException {
+        return server.getDivision(ProtoUtils.toRaftGroupId(request.getRaftGroupId()));
     }
 
     private <T> T locked(Rpc<T> rpc) throws IOException {
         try {
-            if (!lock.tryLock(LOCK_SECONDS_MAX, TimeUnit.SECONDS)) {
-                throw new IOException("an earlier Raft RPC has not finished in " + LOCK_SECONDS_MAX + " seconds");
+            if (!lock.tryLock(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
+                throw new IOException("an earlier Raft RPC has not finished in " + WAIT_SECONDS_MAX + " seconds");
             }
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             throw new IOException("the server is stopping", stopping);
         }
         try {
+            if (refusal != null) {
+                throw new IOException("this member restarts", refusal);
+            }
             return rpc.call();
         } finally {
             lock.unlock();

@@ -11,8 +11,12 @@ enum PausePoint {
     APPEND("org/apache/ratis/server/raftlog/RaftLogBase", "append(Ljava/util/List;", Target.FOLLOWER, Trigger.WRITE),
     /** The entries are in the log, and go to the disk. */
     FLUSH("io/synap/replication/consensus/AgreedState", "flush", Target.EITHER, Trigger.WRITE),
-    /** The candidate has passed the pre-vote, and starts a term. */
-    CANDIDACY("org/apache/ratis/server/impl/ServerState", "persistMetadata", Target.FOLLOWERS, Trigger.ELECTION),
+    /** The candidate has passed the pre-vote, and stores its term and its own vote. */
+    CANDIDACY(
+            "org/apache/ratis/server/raftlog/segmented/SegmentedRaftLog",
+            "persistMetadata",
+            Target.FOLLOWERS,
+            Trigger.ELECTION),
     /** The follower has compared the candidate's log with its own, and votes. */
     VOTE("org/apache/ratis/server/impl/ServerState", "grantVote", Target.FOLLOWERS, Trigger.ELECTION),
     /** The candidate has counted a majority of votes, and becomes the leader. */

@@ -1,5 +1,6 @@
 package io.synap.server.process;
 
+import java.util.List;
 import java.util.SplittableRandom;
 
 /**
