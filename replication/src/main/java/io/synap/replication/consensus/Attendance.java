@@ -62,6 +62,9 @@ final class Attendance implements Closeable {
                 CompletableFuture.supplyAsync(() -> group.clusterIds(self), Thread::startVirtualThread);
         roll.exchangeWithOthers(group, self);
         checkFence(ids.join());
+        if (Consensus.storedMembers(seat.directory(), group.raft().getGroupId()).isEmpty()) {
+            Fence.ensureOnlyRecovery(group.raft().getGroupId(), ids.join());
+        }
         // So that the next start knows it, also if nobody answers then.
         roll.keep(seat.files(), folder());
         if (roll.confirmed(self) > last) {
@@ -200,6 +203,11 @@ final class Attendance implements Closeable {
         if (seated && (stopped || alone || reception.isRemoved()) && standsBy()) {
             return;
         }
+        if (!seated && reception.isRemoved()) {
+            // Ratis closes a joining server that loses the leader before it was added.
+            statusWithLeader().ifPresent(this::copyFromLeader);
+            return;
+        }
         if (reception.isRemoved()) {
             throw new AgreedState.RemovedException();
         }
@@ -216,20 +224,28 @@ final class Attendance implements Closeable {
         if (!isReplaced()) {
             return false;
         }
-        ClusterStatus status;
+        Optional<ClusterStatus> without =
+                statusWithLeader().filter(status -> status.member(self).isEmpty());
+        without.ifPresent(status -> {
+            LOG.warn("a spare has replaced this server, which stands by from here on");
+            copyFromLeader(status);
+        });
+        return without.isPresent();
+    }
+
+    private Optional<ClusterStatus> statusWithLeader() {
         try {
-            status = group.status(group.others(self));
+            return Optional.of(group.status(group.others(self)))
+                    .filter(status -> !status.leader().isEmpty());
         } catch (IOException away) {
             LOG.debug("no other member answers", away);
-            return false;
+            return Optional.empty();
         }
-        if (status.leader().isEmpty() || status.member(self).isPresent()) {
-            return false;
-        }
-        LOG.warn("a spare has replaced this server, which stands by from here on");
+    }
+
+    private void copyFromLeader(ClusterStatus status) {
         group.has(status);
         office.needsCopy(status.leader());
-        return true;
     }
 
     /** @throws IOException if most members belong to another cluster, so that this server has the wrong folder */

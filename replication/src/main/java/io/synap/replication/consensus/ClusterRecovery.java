@@ -15,12 +15,15 @@ import io.synap.replication.log.RecordBuilder;
 import io.synap.replication.snapshot.SnapshotOptions;
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -78,9 +81,8 @@ public final class ClusterRecovery implements Closeable {
             next = RaftGroupId.valueOf(UUID.fromString(
                     TextFile.read(files, marker).substring(TITLE.length()).strip()));
         } else if (id == null || Following.hasFollowed(files, directory)) {
-            throw new IOException(
-                    directory + " is not the folder of a voter. To use the data of a spare, a replica or a"
-                            + " single server, restore a backup of it, and start that with cluster.keep_data");
+            throw new IOException(directory + " is not the folder of a voter, or was in a full sync. To use its data,"
+                    + " restore a backup of it, and start that with cluster.keep_data");
         } else {
             next = Fence.next(id, random);
         }
@@ -96,9 +98,10 @@ public final class ClusterRecovery implements Closeable {
     /**
      * Examines the folder, and asks the former members.
      *
+     * @param assumedDown the names of members that are not asked
      * @throws IOException if one of them runs: it can have a longer log, a quorum, or the recovered cluster
      */
-    public Plan plan(Group.@Nullable Tls tls) throws IOException {
+    public Plan plan(Group.@Nullable Tls tls, List<String> assumedDown) throws IOException {
         RaftLogTail.Summary tail =
                 RaftLogTail.read(files, directory, data.recovery().sequences(), _ -> {});
         long time = IntStream.range(0, Slots.SHARDS).mapToLong(machine::time).reduce(tail.timeMillis(), Math::max);
@@ -108,21 +111,49 @@ public final class ClusterRecovery implements Closeable {
             return new Plan(List.of(), tail, newest, 0);
         }
         List<Member> members = Consensus.storedMembers(directory, former);
-        for (Map.Entry<String, RaftGroupId> each :
-                new Group(members, tls).clusterIds("").entrySet()) {
-            if (Fence.supersedes(each.getValue(), former)) {
-                throw new IOException("the cluster was recovered already, and " + each.getKey()
-                        + " is its member; start this server with an empty folder (--data)");
-            }
-            if (each.getValue().equals(former)) {
-                throw new IOException(
-                        "the member " + each.getKey() + " runs. If a majority can run, start it: that loses"
-                                + " nothing. Otherwise stop all members, and recover the one with the last entry");
+        if (members.isEmpty() && Place.FIRST.equals(Place.of(files, directory))) {
+            throw new IOException(directory + " was recovered already; start its server");
+        }
+        Group group = new Group(members, tls);
+        for (Member each : members) {
+            if (!assumedDown.contains(each.name()) && acceptsConnections(each)) {
+                ensureNoMember(group, each, former);
             }
         }
         Roll roll = new Roll();
         roll.read(files, Consensus.folder(directory, former));
         return new Plan(members, tail, newest, Math.max(0, roll.highest() - tail.index()));
+    }
+
+    private static boolean acceptsConnections(Member member) {
+        try (Socket probe = new Socket()) {
+            probe.connect(
+                    new InetSocketAddress(member.host(), member.port()),
+                    Group.REPLY_TIME_MAX.toIntExact(TimeUnit.MILLISECONDS));
+            return true;
+        } catch (IOException down) {
+            return false;
+        }
+    }
+
+    private static void ensureNoMember(Group group, Member member, RaftGroupId former) throws IOException {
+        Optional<RaftGroupId> id;
+        try {
+            id = group.clusterId(member);
+        } catch (IOException silent) {
+            throw new IOException(
+                    member + " accepts connections but does not answer, so it may run. Pass the member's"
+                            + " certificates (--config), or stop it. If only a proxy listens there, add --assume-down "
+                            + member.name(),
+                    silent);
+        }
+        if (id.filter(each -> Fence.supersedes(each, former)).isPresent()) {
+            throw Fence.recoveredAt(member.name());
+        }
+        if (id.equals(Optional.of(former))) {
+            throw new IOException("the member " + member.name() + " runs. If a majority can run, start it: that loses"
+                    + " nothing. Otherwise stop all members, and recover the one with the last entry");
+        }
     }
 
     /** @param withTail whether the cluster gets the {@link RaftLogTail} */

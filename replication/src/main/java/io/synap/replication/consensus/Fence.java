@@ -5,6 +5,7 @@ import io.synap.replication.files.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.Map;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -34,8 +35,30 @@ final class Fence {
     }
 
     static boolean supersedes(RaftGroupId id, RaftGroupId former) {
-        return id.getUuid().getMostSignificantBits() == former.getUuid().getMostSignificantBits()
-                && generation(id) > generation(former);
+        return haveSameOrigin(id, former) && generation(id) > generation(former);
+    }
+
+    private static boolean haveSameOrigin(RaftGroupId one, RaftGroupId other) {
+        return one.getUuid().getMostSignificantBits() == other.getUuid().getMostSignificantBits();
+    }
+
+    /**
+     * For the first start after a recovery.
+     *
+     * @throws IOException if another survivor was recovered too, and runs
+     */
+    static void ensureOnlyRecovery(RaftGroupId own, Map<String, RaftGroupId> others) throws IOException {
+        for (Map.Entry<String, RaftGroupId> each : others.entrySet()) {
+            RaftGroupId id = each.getValue();
+            if (!id.equals(own) && haveSameOrigin(id, own) && generation(id) == generation(own)) {
+                throw recoveredAt(each.getKey());
+            }
+        }
+    }
+
+    static IOException recoveredAt(String member) {
+        return new IOException("the cluster was recovered already, and " + member
+                + " is its member; start this server with an empty folder (--data)");
     }
 
     private static long generation(RaftGroupId id) {

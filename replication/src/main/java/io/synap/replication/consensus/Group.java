@@ -131,15 +131,18 @@ public final class Group {
     /** Asks the other members at the same time for their cluster. Those that do not answer, or have none, are left out. */
     Map<String, RaftGroupId> clusterIds(String self) {
         Map<String, RaftGroupId> ids = new ConcurrentSkipListMap<>();
-        askOthers(
-                self,
-                other -> ask(
-                                other.name(),
-                                client ->
-                                        client.getGroupManagementApi(other.id()).list())
-                        .getGroupIds()
-                        .forEach(id -> ids.put(other.name(), id)));
+        askOthers(self, other -> clusterId(other).ifPresent(id -> ids.put(other.name(), id)));
         return ids;
+    }
+
+    /** The cluster that a member belongs to, if any. */
+    Optional<RaftGroupId> clusterId(Member member) throws IOException {
+        return ask(
+                        member.name(),
+                        client -> client.getGroupManagementApi(member.id()).list())
+                .getGroupIds()
+                .stream()
+                .findFirst();
     }
 
     @FunctionalInterface

@@ -27,6 +27,7 @@ import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -148,7 +149,7 @@ final class ClusterRecoveryTest {
         roll.keep(files, Consensus.folder(survivor, id(survivor)));
 
         try (ClusterRecovery recovery = recovery(files, survivor)) {
-            ClusterRecovery.Plan plan = recovery.plan(null);
+            ClusterRecovery.Plan plan = recovery.plan(null, List.of());
 
             assertThat(plan.tail()).isEqualTo(new RaftLogTail.Summary(1, 4, 2, 3_000, ""));
             assertThat(plan.missingEntries()).isEqualTo(7);
@@ -193,6 +194,20 @@ final class ClusterRecoveryTest {
         };
         return (FileStore)
                 Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {FileStore.class}, failing);
+    }
+
+    @Test
+    void aClusterIsRecoveredOnlyOnce() throws IOException {
+        Path first = survivor("a");
+        Path second = survivor("b");
+        recover(files, first);
+        recover(files, second);
+
+        try (ClusterRecovery again = recovery(files, first)) {
+            assertThatThrownBy(() -> again.plan(null, List.of())).hasMessageContaining("was recovered already");
+        }
+        assertThatThrownBy(() -> Fence.ensureOnlyRecovery(id(second), Map.of("a", id(first))))
+                .hasMessageContaining("a is its member");
     }
 
     @Test

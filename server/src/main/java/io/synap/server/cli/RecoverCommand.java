@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -41,6 +43,9 @@ final class RecoverCommand implements Callable<Integer> {
     @Option(names = "--applied-only", description = APPLIED_ONLY)
     private boolean appliedOnly;
 
+    @Option(names = "--assume-down", paramLabel = "NAME", description = "Do not ask this member whether it runs.")
+    private List<String> assumedDown = new ArrayList<>();
+
     @Override
     public Integer call() throws IOException {
         SynapConfig config = options.load();
@@ -57,7 +62,7 @@ final class RecoverCommand implements Callable<Integer> {
                 Math.toIntExact(config.limits().valueBytesMax()));
         try (Engine engine = new Engine(sizes);
                 ClusterRecovery recovery = new ClusterRecovery(files, folder, engine, Clock.systemUTC(), random)) {
-            print(recovery.plan(config.tls().ofMembers()));
+            print(recovery.plan(config.tls().ofMembers(), assumedDown));
             if (confirmed) {
                 recovery.recover(!appliedOnly);
             }
@@ -78,11 +83,9 @@ final class RecoverCommand implements Callable<Integer> {
         if (plan.missingEntries() > 0) {
             System.out.println("warning: at least " + plan.missingEntries() + " committed entries are missing");
         }
+        tail.warnings().forEach(each -> System.out.println("warning: " + each));
         if (appliedOnly) {
-            System.out.println(
-                    "warning: " + tail.operations() + " operations before that time are left out (--applied-only)");
-        } else {
-            tail.warnings().forEach(each -> System.out.println("warning: " + each));
+            System.out.println("warning: the tail is left out, with its acknowledged writes (--applied-only)");
         }
     }
 }

@@ -44,6 +44,7 @@ public final class SynapCommand {
             ClientCommands.addTo(line, here, arguments);
             ClientCommands.addToGroup(line, "config", ConfigCheckCommand::new);
             ClientCommands.addToGroup(line, "cluster", LocalClusterCommand::new);
+            ClientCommands.addToGroup(line, "cluster", RecoverCommand::new);
             Optional<String> misread = ArgumentEncoding.misread(arguments);
             if (misread.isPresent()) {
                 return Failures.print(

@@ -37,6 +37,9 @@ class PausePointTest {
     /** A load on the machine can change the order of events, so that a seed misses its fault. */
     private static final int ATTEMPTS_MAX = 5;
 
+    /** In this seed Ratis closes a joining server, which must join again. */
+    private static final long JOINER_LOSES_LEADER = 13;
+
     /** The faults of Ratis that {@code TermGuard} prevents, with the violation that shows each. */
     enum Fault {
         CONFIRM_AFTER_VOTE("offset \\d+ has .* and had .*"),
@@ -73,8 +76,10 @@ class PausePointTest {
     /** Without a seed, the schedules of the known faults. */
     private static List<PauseSchedule> schedules() {
         if (Long.getLong("synap.seed") == null && Long.getLong("synap.seeds") == null) {
-            return Stream.of(Fault.values())
-                    .map(each -> each.schedules().findFirst().orElseThrow())
+            return Stream.concat(
+                            Stream.of(Fault.values())
+                                    .map(each -> each.schedules().findFirst().orElseThrow()),
+                            Stream.of(PauseSchedule.of(JOINER_LOSES_LEADER)))
                     .toList();
         }
         long first = Long.getLong("synap.seed", 0);

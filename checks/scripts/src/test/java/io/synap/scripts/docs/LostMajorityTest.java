@@ -84,6 +84,7 @@ final class LostMajorityTest {
                 .contains("recovered already");
         kill("n1");
         awaitReply("n2", "GET orders", "100");
+        awaitReply("n2", "GET unacknowledged", "1");
         kill("n3");
         String former = "./synap server --config n3.yml --data former-n3";
         assertThat(shell.run(former).printed()).contains("this member is fenced");
@@ -105,6 +106,9 @@ final class LostMajorityTest {
         kill("n3");
         var _ = shell.run("kill -STOP " + process("n2").pid());
         assertThat(redis("n1", "SET unacknowledged 1")).isNotEqualTo("OK");
+        assertThat(shell.run("./synap cluster recover --data n3 --assume-down n1 --yes")
+                        .printed())
+                .contains("n2@", "accepts connections but does not answer");
         kill("n2");
         assertThat(shell.run("mv n2 former-n2 && mv n3 former-n3").status()).isZero();
         await().atMost(Shell.TIME_MAX)
