@@ -14,6 +14,7 @@ import io.synap.replication.snapshot.SnapshotInfo;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -242,7 +243,10 @@ public final class Follower implements Closeable {
                 disconnect(reason, lasting ? REFUSED_NANOS : RETRY_NANOS);
             case Message.SnapshotBytes(byte[] bytes) -> addToCopy(bytes);
             case Message.LogBytes(byte[] bytes) when welcome != null && copy == null -> records.add(bytes);
-            case Message.Sent(LogPosition end, boolean current) -> reached(end, current);
+            case Message.Sent(LogPosition end, boolean current, OptionalLong offsetMillis) -> {
+                offsetMillis.ifPresent(node::clockOffset);
+                reached(end, current);
+            }
             case Message.SyncWanted() -> source.log().requestSync();
             default -> throw new IOException("it has sent an unexpected message");
         }
@@ -251,7 +255,8 @@ public final class Follower implements Closeable {
     private void begin(Message.Welcome accepted) throws IOException {
         greeting.check(accepted);
         welcome = accepted;
-        time = node.timeOf(accepted.stateMillis());
+        time = node.timeOf(accepted.stateMillis(), accepted.offsetMillis());
+        accepted.offsetMillis().ifPresent(node::clockOffset);
         path = accepted.path() + " " + options.self();
         node.accepted(accepted.clientPorts());
         if (!accepted.manifest().snapshots().isEmpty()) {

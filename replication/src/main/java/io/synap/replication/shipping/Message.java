@@ -3,6 +3,7 @@ package io.synap.replication.shipping;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.LogPosition;
 import io.synap.replication.snapshot.Manifest;
+import java.util.OptionalLong;
 
 /** What a primary and a replica tell each other, in this order. */
 @SuppressWarnings("ArrayRecordComponent") // Messages are never compared, and their arrays belong to one reader.
@@ -39,6 +40,7 @@ sealed interface Message {
      * @param common the last position that the replica's data has in common with the primary's
      * @param stateMillis the time of the state now
      * @param path the servers from the first primary to the sender, by random numbers
+     * @param offsetMillis see {@link Timing}; empty if the frame ends before it
      */
     record Welcome(
             byte[] proof,
@@ -48,7 +50,8 @@ sealed interface Message {
             SequenceVector common,
             long stateMillis,
             String path,
-            ClientPorts clientPorts)
+            ClientPorts clientPorts,
+            OptionalLong offsetMillis)
             implements Message {}
 
     /** The primary refuses the replica; with a lasting reason, it tries again only after a long pause. */
@@ -64,8 +67,9 @@ sealed interface Message {
      * Everything before this position of the primary's log was sent.
      *
      * @param current whether the primary had nothing more, so that its state at that moment is the same
+     * @param offsetMillis see {@link Timing}; empty if the frame ends before it
      */
-    record Sent(LogPosition end, boolean current) implements Message {}
+    record Sent(LogPosition end, boolean current, OptionalLong offsetMillis) implements Message {}
 
     /** Clients wait until the replica has on its disk what it has received. */
     record SyncWanted() implements Message {}

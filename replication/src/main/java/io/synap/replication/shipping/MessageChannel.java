@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -108,11 +109,12 @@ final class MessageChannel implements Closeable {
                 byte[] manifest = text(ManifestFile.print(welcome.manifest()));
                 byte[] path = text(welcome.path());
                 ByteBuffer frame =
-                        begin(3, 36 + welcome.proof().length + manifest.length + path.length + 2 * VECTOR_BYTES);
+                        begin(3, 44 + welcome.proof().length + manifest.length + path.length + 2 * VECTOR_BYTES);
                 put(put(frame, welcome.proof()), manifest).putLong(welcome.hashSeed());
                 put(put(frame, welcome.completeAt()), welcome.common());
                 frame.putLong(welcome.stateMillis());
-                yield put(put(frame, path), welcome.clientPorts());
+                yield put(put(frame, path), welcome.clientPorts())
+                        .putLong(welcome.offsetMillis().orElseThrow());
             }
             case Message.Refusal(boolean lasting, String reason) -> {
                 byte[] text = text(reason);
@@ -121,8 +123,8 @@ final class MessageChannel implements Closeable {
             case Message.SnapshotBytes(byte[] bytes) -> begin(5, bytes.length).put(bytes);
             case Message.LogBytes(byte[] bytes) ->
                 begin(LOG_BYTES, bytes.length).put(bytes);
-            case Message.Sent(LogPosition end, boolean current) ->
-                put(begin(7, 17), end).put((byte) (current ? 1 : 0));
+            case Message.Sent(LogPosition end, boolean current, OptionalLong offsetMillis) ->
+                put(begin(7, 25), end).put(flag(current)).putLong(offsetMillis.orElseThrow());
             case Message.SyncWanted() -> begin(9, 0);
             case Message.Acknowledged(LogPosition applied, LogPosition synced) ->
                 put(put(begin(8, 32), applied), synced);
@@ -153,11 +155,12 @@ final class MessageChannel implements Closeable {
                         sequences(frame),
                         frame.getLong(),
                         text(frame),
-                        ports(frame));
+                        ports(frame),
+                        optional(frame));
             case 4 -> new Message.Refusal(frame.get() != 0, text(frame));
             case 5 -> new Message.SnapshotBytes(rest(frame));
             case LOG_BYTES -> new Message.LogBytes(rest(frame));
-            case 7 -> new Message.Sent(position(frame), frame.get() != 0);
+            case 7 -> new Message.Sent(position(frame), frame.get() != 0, optional(frame));
             case 8 -> new Message.Acknowledged(position(frame), position(frame));
             case 9 -> new Message.SyncWanted();
             default -> throw new IllegalArgumentException("unknown type " + type);
@@ -233,6 +236,11 @@ final class MessageChannel implements Closeable {
         long[] numbers = new long[Slots.SHARDS];
         Arrays.setAll(numbers, shard -> frame.getLong());
         return numbers;
+    }
+
+    /** A last field, which servers below feature level 4 neither send nor read. */
+    private static OptionalLong optional(ByteBuffer frame) {
+        return frame.hasRemaining() ? OptionalLong.of(frame.getLong()) : OptionalLong.empty();
     }
 
     private static ClientPorts ports(ByteBuffer frame) {

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -159,9 +160,13 @@ public final class ReplicaFeed implements Closeable {
     private void beat() {
         long now = timing.nanos().getAsLong();
         if (replica != null && now - toldNanos >= BEAT_NANOS) {
-            channel.send(new Message.Sent(told, false));
+            channel.send(new Message.Sent(told, false, offset()));
             toldNanos = now;
         }
+    }
+
+    private OptionalLong offset() {
+        return OptionalLong.of(timing.offsetMillis().getAsLong());
     }
 
     private void greet(Message.Hello hello) throws IOException {
@@ -239,7 +244,8 @@ public final class ReplicaFeed implements Closeable {
                 common,
                 timing.stateMillis().getAsLong(),
                 options.path().get(),
-                options.clientPorts().get()));
+                options.clientPorts().get(),
+                offset()));
     }
 
     private void confirm(LogPosition applied, LogPosition synced) throws IOException {
@@ -389,7 +395,7 @@ public final class ReplicaFeed implements Closeable {
                     operationsSent,
                     firstMillis == 0 ? timing.stateMillis().getAsLong() : firstMillis);
             firstMillis = 0;
-            channel.send(new Message.Sent(until, !inRecord));
+            channel.send(new Message.Sent(until, !inRecord, offset()));
             told = until;
             toldWritten = written;
             toldNanos = timing.nanos().getAsLong();

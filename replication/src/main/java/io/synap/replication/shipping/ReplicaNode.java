@@ -2,6 +2,7 @@ package io.synap.replication.shipping;
 
 import io.synap.replication.clock.KeptTime;
 import io.synap.replication.log.RecordBuilder;
+import java.util.OptionalLong;
 
 /** What a replica's server does with the data of its primary. Called by one thread. */
 public interface ReplicaNode {
@@ -29,5 +30,8 @@ public interface ReplicaNode {
     void failed(Throwable reason);
 
     /** What a start of this server needs to continue the time of a state that is now at this time. */
-    KeptTime timeOf(long stateMillis);
+    KeptTime timeOf(long stateMillis, OptionalLong offsetMillis);
+
+    /** The primary has sent its {@link Timing#offsetMillis}. */
+    default void clockOffset(long offsetMillis) {}
 }

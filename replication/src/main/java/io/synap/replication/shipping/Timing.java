@@ -7,5 +7,11 @@ import java.util.function.LongSupplier;
  *
  * @param nanos measures durations
  * @param stateMillis the time of the state, see the server's NodeTime
+ * @param offsetMillis how far the clock that clients see is ahead of the time of the state
  */
-public record Timing(LongSupplier nanos, LongSupplier stateMillis) {}
+public record Timing(LongSupplier nanos, LongSupplier stateMillis, LongSupplier offsetMillis) {
+    /** For a server whose clients see the time of the state. */
+    public Timing(LongSupplier nanos, LongSupplier stateMillis) {
+        this(nanos, stateMillis, () -> 0);
+    }
+}

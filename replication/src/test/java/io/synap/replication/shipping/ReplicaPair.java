@@ -19,6 +19,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -243,7 +244,7 @@ final class ReplicaPair implements AutoCloseable {
         }
 
         @Override
-        public KeptTime timeOf(long stateMillis) {
+        public KeptTime timeOf(long stateMillis, OptionalLong offsetMillis) {
             return new KeptTime("boot", stateMillis, 0);
         }
     }

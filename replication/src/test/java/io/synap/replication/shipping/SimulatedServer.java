@@ -35,6 +35,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -478,7 +479,7 @@ final class SimulatedServer {
         }
 
         @Override
-        public KeptTime timeOf(long stateMillis) {
+        public KeptTime timeOf(long stateMillis, OptionalLong offsetMillis) {
             return new KeptTime("boot", stateMillis, 0);
         }
     }

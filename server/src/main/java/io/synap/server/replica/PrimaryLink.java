@@ -14,6 +14,7 @@ import io.synap.server.node.Role;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.Function;
 
 /** Follows the primary on a thread of its own, and applies what it sends to the node. Thread-safe. */
@@ -109,8 +110,13 @@ final class PrimaryLink {
         }
 
         @Override
-        public KeptTime timeOf(long stateMillis) {
-            return node.time().keptAt(stateMillis);
+        public KeptTime timeOf(long stateMillis, OptionalLong offsetMillis) {
+            return node.time().keptAt(stateMillis, offsetMillis);
+        }
+
+        @Override
+        public void clockOffset(long offsetMillis) {
+            node.time().followPrimary(offsetMillis);
         }
     }
 }

@@ -88,7 +88,7 @@ public final class Replication implements ReplicationAdmin {
         this.parts = parts;
         this.node = parts.node();
         this.operationsAtStart = parts.stored().operations();
-        this.timing = new Timing(System::nanoTime, node.time()::now);
+        this.timing = new Timing(System::nanoTime, node.time()::now, node.time()::wallAheadMillis);
         Source source = parts.stored().source();
         this.replicas = parts.stored().replicas();
         this.listener = new ReplicaListener(parts, source, replicas, timing, random, this::path);
@@ -272,6 +272,7 @@ public final class Replication implements ReplicationAdmin {
             // one.
             parts.stored().change(parts.stored().following().changed("", false));
             node.follows(null);
+            node.time().promote();
             node.become(Role.PRIMARY);
             primary = null;
             listener.pause(false);

@@ -6,6 +6,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,6 +22,9 @@ import org.slf4j.LoggerFactory;
  * <p>The members of a cluster have one time, that of their leader, and it continues when another one leads. Their clients see a
  * common clock instead of the leader's wall clock. It also continues, and then approaches that wall clock slowly. After a
  * restart of its machine a member can only guess that time, until it has followed a leader or asked the others.
+ *
+ * <p>A replica converts times by the clock offset of its primary. A server that takes over from another one keeps that offset if
+ * their wall clocks are synchronized, so that each deadline reads the same as before.
  */
 public final class NodeTime {
     private static final Logger LOG = LoggerFactory.getLogger(NodeTime.class);
@@ -28,10 +32,14 @@ public final class NodeTime {
     private static final long APART_MILLIS_MAX = 5;
     /** Smaller steps of the wall clock are not logged. */
     private static final long STEP_MILLIS_MIN = 1000;
+    /** Wall clocks that differ by at most this count as synchronized. */
+    private static final long SKEW_MILLIS_MAX = 500;
     /** The common clock is at most this much faster or slower than the time. */
     private static final int APPROACH_PERCENT = 10;
 
     private static final long APPROACH_MILLIS_MAX = 1000;
+    /** Small changes of the offset are stored at most this often. */
+    private static final long KEEP_INTERVAL_MILLIS = 1000;
     /** A clock that shows an earlier time was not set since the machine was started. */
     private static final long SET_MILLIS_MIN = 1_577_836_800_000L; // 2020
 
@@ -63,18 +71,21 @@ public final class NodeTime {
     private volatile long startMillis;
 
     private volatile long wallAheadMillis;
-    /** The difference of the clock that clients see, which is the wall clock without a cluster. */
+    /** The difference of the clock that clients see: the wall clock, that of the primary, or the common one. */
     private volatile long shownAheadMillis;
     /** The difference of the leader's wall clock; null if this server leads or belongs to no cluster. Guarded by this. */
     private @Nullable Long leaderAheadMillis;
     /** When the common clock has last approached the wall clock; guarded by this. */
     private long approachedNanos;
+    /** Whether the common clock has exceeded the skew, and has not reached the wall clock since; guarded by this. */
+    private boolean approaching;
     /** Whether this member has its time from the wall clock, and not from the cluster; guarded by this. */
     private boolean guessed;
 
-    /** What was stored; confined to the thread that calls {@link #watch}, like the next one. */
+    /** What was stored; confined to the thread that calls {@link #watch}, like the next two. */
     private KeptTime kept = KeptTime.NONE;
 
+    private long keptNanos;
     private boolean toldDifference;
 
     /**
@@ -104,7 +115,9 @@ public final class NodeTime {
         bootedMillis = startMillis - read.uptimeMillis();
         long ahead = wallMillis - startMillis;
         wallAheadMillis = isStep(ahead - before.wallAheadMillis()) ? ahead : before.wallAheadMillis();
-        shownAheadMillis = isMember ? before.shownAheadMillis() : wallAheadMillis;
+        shownAheadMillis = isMember
+                ? before.shownAheadMillis()
+                : wallAheadMillis + tolerated(before.shownAheadMillis() - before.wallAheadMillis());
         approachedNanos = read.nanos();
         logStep(wallAheadMillis - before.wallAheadMillis());
         keep(present());
@@ -182,6 +195,7 @@ public final class NodeTime {
         move(Math.clamp(now, leader.stateMillis(), leader.stateMillis() + agoMillisMax) - now);
         leaderAheadMillis = leader.wallAheadMillis();
         shownAheadMillis = leader.shownAheadMillis();
+        approaching = false;
         guessed = false;
     }
 
@@ -194,6 +208,23 @@ public final class NodeTime {
         move(Math.max(0, lastMillis - now()));
         leaderAheadMillis = null;
         guessed = false;
+    }
+
+    /** Converts times as the primary does, whose {@link #wallAheadMillis} this is. A member takes it from its leader instead. */
+    public synchronized void followPrimary(long offsetMillis) {
+        if (!isMember) {
+            shownAheadMillis = offsetMillis;
+        }
+    }
+
+    /** This replica becomes a primary. Its clients see its own wall clock, unless that is synchronized with the former primary's. */
+    public synchronized void promote() {
+        shownAheadMillis = wallAheadMillis + tolerated(shownAheadMillis - wallAheadMillis);
+    }
+
+    /** The skew between synchronized clocks; 0 for a larger difference. */
+    private static long tolerated(long skewMillis) {
+        return Math.abs(skewMillis) <= SKEW_MILLIS_MAX ? skewMillis : 0;
     }
 
     private synchronized void move(long millis) {
@@ -210,7 +241,10 @@ public final class NodeTime {
             Long leader = leaderAheadMillis;
             long rest = (leader == null ? wallAheadMillis : leader) - shownAheadMillis;
             boolean wasSet = at(nanos) + shownAheadMillis >= SET_MILLIS_MIN;
-            shownAheadMillis += wasSet ? Math.clamp(rest, -most, most) : rest;
+            approaching = Math.abs(rest) > (approaching ? 0 : SKEW_MILLIS_MAX);
+            if (approaching) {
+                shownAheadMillis += wasSet ? Math.clamp(rest, -most, most) : rest;
+            }
         }
     }
 
@@ -242,11 +276,15 @@ public final class NodeTime {
         return Math.abs(millis) > APART_MILLIS_MAX;
     }
 
-    /** What a start needs to continue the time of a state that is now at this time. */
-    public KeptTime keptAt(long stateMillis) {
+    /** What a start needs to continue the time of a primary that has just sent its {@link #now} and its {@link #wallAheadMillis}. */
+    public KeptTime keptAt(long stateMillis, OptionalLong offsetMillis) {
         Reading read = Reading.of(clocks);
+        long ahead = read.wall().toEpochMilli() - stateMillis;
+        // The offset is zero unless the clock of the primary was set.
+        long shown = offsetMillis.orElse(ahead - tolerated(ahead));
+        long transitMillis = Math.max(0, tolerated(ahead - shown));
         return new KeptTime(
-                clocks.boot(), stateMillis - read.uptimeMillis(), read.wall().toEpochMilli() - stateMillis);
+                clocks.boot(), stateMillis + transitMillis - read.uptimeMillis(), ahead - transitMillis, shown);
     }
 
     /** Checks the wall clock and stores what the next start needs. Called regularly by one thread that can wait for the disk. */
@@ -257,7 +295,11 @@ public final class NodeTime {
             tellDifference(aheadOfClusterMillis());
         }
         KeptTime present = present();
-        if (present.differenceMillis(kept) >= STEP_MILLIS_MIN || !present.boot().equals(kept.boot())) {
+        boolean offsetDue = present.shownAheadMillis() != kept.shownAheadMillis()
+                && (clocks.nanos().getAsLong() - keptNanos) / 1_000_000 >= KEEP_INTERVAL_MILLIS;
+        if (offsetDue
+                || present.differenceMillis(kept) >= STEP_MILLIS_MIN
+                || !present.boot().equals(kept.boot())) {
             keep(present);
         }
     }
@@ -282,6 +324,7 @@ public final class NodeTime {
 
     private void keep(KeptTime present) {
         kept = present;
+        keptNanos = clocks.nanos().getAsLong();
         keeper.accept(present);
     }
 }

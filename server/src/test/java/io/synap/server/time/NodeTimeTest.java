@@ -181,6 +181,21 @@ final class NodeTimeTest {
         assertThat(first.wall().millis()).isCloseTo(other.wall, within(5L));
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {40, -40})
+    void aFailoverBetweenSynchronizedClocksShiftsNoDeadline(long skew) {
+        Machine other = new Machine();
+        other.wall += skew;
+        NodeTime first = member(machine, KeptTime.NONE);
+        NodeTime second = member(other, KeptTime.NONE);
+        first.lead(0);
+        second.follow(first.told(), 0);
+        second.lead(0);
+        pass(20_000, machine, first, other, second);
+        assertTime(second, NOON + 20_000, 0);
+        assertTime(member(other, other.kept), NOON + 20_000, 0);
+    }
+
     @Test
     void theCommonClockSurvivesARestart() {
         NodeTime first = member(machine, KeptTime.NONE);

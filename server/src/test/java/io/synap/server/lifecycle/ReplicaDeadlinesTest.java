@@ -1,0 +1,92 @@
+package io.synap.server.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.replication.clock.KeptTime;
+import io.synap.replication.files.DiskFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Deadlines and timestamps read the same on a primary and on its replica. */
+@Timeout(120)
+@Tag("slow")
+class ReplicaDeadlinesTest {
+    private static final String SMALL_FILES = "persistence.segment_bytes=4mb";
+    private static final long HOUR = 3_600_000;
+    private static final Pattern TIME = Pattern.compile(":\\d{13}\\b");
+
+    @TempDir
+    Path folder;
+
+    @ParameterizedTest
+    @ValueSource(longs = {100, -100})
+    void aClockSkewShiftsNothingAlsoAfterAPromotionAndARestart(long skewMillis) throws Exception {
+        List<String> expected;
+        try (ProgramServer primary = primary(skewMillis);
+                ProgramServer replica = replicaOf(primary)) {
+            expected = times(primary);
+            assertThat(times(replica)).isEqualTo(expected);
+            assertThat(replica.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
+            assertThat(times(replica)).isEqualTo(expected);
+        }
+        try (ProgramServer restarted = new ProgramServer(folder.resolve("two"), SMALL_FILES)) {
+            assertThat(times(restarted)).isEqualTo(expected);
+        }
+    }
+
+    @Test
+    void aPromotionKeepsDurationsIfTheClocksAreFarApart() throws Exception {
+        try (ProgramServer primary = primary(HOUR);
+                ProgramServer replica = replicaOf(primary)) {
+            assertThat(times(replica)).isEqualTo(times(primary));
+            assertThat(replica.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
+            assertThat((Long) replica.redis("TTL", "key")).isBetween(500L, 601L);
+            replica.redis("PEXPIREAT", "key", Long.toString(System.currentTimeMillis() + 300_000));
+            assertThat((Long) replica.redis("TTL", "key")).isBetween(200L, 300L);
+        }
+    }
+
+    /** Its clock was set by an hour since its first start. */
+    private ProgramServer primary(long skewMillis) throws IOException {
+        Path data = Files.createDirectories(folder.resolve("one"));
+        new KeptTime("", 0, -HOUR).write(new DiskFiles(), data);
+        Clock clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(skewMillis));
+        ProgramServer primary = new ProgramServer(config -> SynapServer.start(config, clock), data, SMALL_FILES);
+        primary.redis("SET", "key", "1", "EX", "600");
+        primary.redis("HSET", "hash", "field", "1");
+        primary.redis("EXPIRE", "hash", "600");
+        primary.redis("XADD", "room", "*", "n", "1");
+        primary.redis("QCREATE", "jobs");
+        primary.redis("QPUBLISH", "jobs", "later", "DELAY", "600000");
+        return primary;
+    }
+
+    private ProgramServer replicaOf(ProgramServer primary) throws IOException {
+        ProgramServer replica =
+                new ProgramServer(folder.resolve("two"), SMALL_FILES, "replication.follow=" + primary.address());
+        replica.awaitCopyOf(primary);
+        return replica;
+    }
+
+    private static List<String> times(ProgramServer server) {
+        List<String> times = new ArrayList<>();
+        for (String path : List.of("kv/key/ttl", "kv/hash/ttl", "queues/jobs/messages/1", "streams/room/events")) {
+            String reply = server.ask("GET /api/v1/" + path).toString();
+            assertThat(reply).containsPattern(TIME);
+            TIME.matcher(reply).results().forEach(time -> times.add(path + time.group()));
+        }
+        return times;
+    }
+}
