@@ -51,7 +51,7 @@ public final class RespCommands {
         config.command("get", "Print settings by their names in Redis. Exit code 1 if none matches.", PATTERN, ADDRESS)
                 .runs(run -> printSettings(
                         run, call(run, "CONFIG", "GET", run.get(PATTERN)).elements()));
-        config.command("set", "Change a setting, by its name in Redis, until the server stops.", NAME, VALUE, ADDRESS)
+        config.command("set", "Change a live setting, by its name in Redis.", NAME, VALUE, ADDRESS)
                 .runs(run -> done("OK").print(run, call(run, "CONFIG", "SET", run.get(NAME), run.get(VALUE))));
         config.command("show", "List the settings in force, and where they come from.", TEXT)
                 .runs(run -> {

@@ -10,6 +10,7 @@ import io.synap.server.shards.GroupClient.Body;
 import io.synap.server.shards.GroupQuestions;
 import io.synap.server.shards.JoinTerms;
 import io.synap.server.shards.RefusedException;
+import io.synap.server.shards.StateSync;
 import io.synap.server.shards.Wire;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -21,9 +22,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,14 +33,13 @@ import org.slf4j.LoggerFactory;
  * change against its copy, and the first group stores it only if it still has the same accounts.
  */
 public final class AccountCopy implements JoinTerms {
-    private static final String COMPARE = "compare accounts";
+    static final String COMPARE = "compare accounts";
     private static final String READ = "read accounts";
     private static final String WRITE = "write account";
 
     private static final Logger LOG = LoggerFactory.getLogger(AccountCopy.class);
     private static final long INTERVAL_MILLIS = 250;
     private static final long ASK_MILLIS_MAX = 4_000;
-    private static final long STORE_SECONDS_MAX = 10;
     private static final int ANSWER_CHARS_MAX = 1 << 20;
 
     private final Accounts accounts;
@@ -125,7 +122,7 @@ public final class AccountCopy implements JoinTerms {
         long digest = in.readLong();
         String record = in.readUTF();
         String json = Wire.text(in);
-        await(accounts.changes().decide(digest, record, json.isEmpty() ? null : json));
+        StateSync.await(accounts.changes().decide(digest, record, json.isEmpty() ? null : json));
         return Body.NONE;
     }
 
@@ -159,7 +156,7 @@ public final class AccountCopy implements JoinTerms {
             Thread.sleep(INTERVAL_MILLIS);
             if (follows() && node.role() == io.synap.server.node.Role.PRIMARY) {
                 try {
-                    await(accounts.changes().refresh());
+                    StateSync.await(accounts.changes().refresh());
                     current = true;
                 } catch (IOException | RuntimeException failed) {
                     if (current) {
@@ -240,7 +237,7 @@ public final class AccountCopy implements JoinTerms {
     }
 
     private void store(String record, @Nullable String json) throws IOException, InterruptedException {
-        await(accounts.store().write(record, Records.ANY_VERSION, json));
+        StateSync.await(accounts.store().write(record, Records.ANY_VERSION, json));
     }
 
     private DataInputStream askFirst(String kind, Body body) throws InterruptedException {
@@ -264,17 +261,6 @@ public final class AccountCopy implements JoinTerms {
             }
         });
         return runs ? done : CompletableFuture.failedStage(new SynapException(ErrorCode.SHUTTING_DOWN));
-    }
-
-    private static void await(CompletionStage<?> change) throws IOException, InterruptedException {
-        try {
-            var _ = change.toCompletableFuture().get(STORE_SECONDS_MAX, TimeUnit.SECONDS);
-        } catch (ExecutionException | TimeoutException failed) {
-            if (failed.getCause() instanceof SynapException known) {
-                throw known;
-            }
-            throw new IOException("the accounts cannot be changed now", failed);
-        }
     }
 
     private static void writeHashes(DataOutputStream out, Collection<Long> hashes) throws IOException {

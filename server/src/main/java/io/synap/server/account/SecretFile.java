@@ -57,17 +57,22 @@ public final class SecretFile {
     /** Reads the secret of a file, which is first created with a random one if it does not exist. */
     public static String readOrCreate(Path file, int charsMin, SecureRandom random) throws IOException {
         if (!Files.exists(file)) {
-            Path unfinished = file.resolveSibling(file.getFileName() + ".writing");
-            Files.deleteIfExists(unfinished);
-            Files.createFile(
-                    unfinished, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-            try (FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
-                channel.write(StandardCharsets.US_ASCII.encode(random(random) + "\n"));
-                channel.force(true);
-            }
-            Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+            write(file, random(random));
         }
         return read(file, charsMin);
+    }
+
+    /** Replaces the file atomically. Only its owner can read it. */
+    static void write(Path file, String secret) throws IOException {
+        Path unfinished = file.resolveSibling(file.getFileName() + ".writing");
+        Files.deleteIfExists(unfinished);
+        Files.createFile(
+                unfinished, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        try (FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
+            channel.write(StandardCharsets.UTF_8.encode(secret + "\n"));
+            channel.force(true);
+        }
+        Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
     }
 
     /** A secret that nobody can guess, of letters, digits, dashes and underscores. */

@@ -170,7 +170,7 @@ final class ServerCatalogue {
                 named(
                                 Permission.ADMIN,
                                 "config.set",
-                                "Changes a setting until the server stops or reads its file again.")
+                                "Changes a live setting of this server, or a replicated one of its cluster.")
                         .takes("name:string value:string")
                         .answers("success:boolean"),
                 named(Permission.ADMIN, "slowlog.list", "Lists the slow commands of the Redis protocol, newest first.")

@@ -158,7 +158,7 @@ final class Catalogue {
         ValueType type = inUnitOf(path, type(component, setting));
         Object byDefault =
                 type.read(setting.value()).orElseThrow(() -> new IllegalStateException("bad default of " + path));
-        return new SettingDefinition(path, type, byDefault, setting.live(), setting.about());
+        return new SettingDefinition(path, type, byDefault, setting.live(), setting.replicated(), setting.about());
     }
 
     /** A number whose name ends with a unit of time can also be written with a unit. */

@@ -52,6 +52,9 @@ final class ConfigReference {
           file again. Both use the setting's name in Redis.
         - `PUT /api/v1/config/NAME` with `{"value": "…"}` does the same by the name on this page, on the server that gets the request.
 
+        In a cluster, a change of a setting marked *replicated* [holds on all members](cluster-state.md#settings), also after a
+        restart or a reload.
+
         `./synap config show` lists the settings in force with the file and line, variable or option that they come from.
         `./synap config check FILE` checks a file, and the certificates and secrets that it names, without a server.
         """;
@@ -120,7 +123,9 @@ final class ConfigReference {
             return setting.about();
         }
         String name = redisNames.get(setting.path());
-        return setting.about() + (name == null ? " *Live.*" : " *Live:* `" + name + "`.");
+        return setting.about()
+                + (name == null ? " *Live.*" : " *Live:* `" + name + "`.")
+                + (setting.replicated() ? " *Replicated.*" : "");
     }
 
     private static Map<String, String> redisNames() {

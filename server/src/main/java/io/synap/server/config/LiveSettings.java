@@ -1,21 +1,38 @@
 package io.synap.server.config;
 
+import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The current configuration; some settings can change while the server runs. Thread-safe: a change replaces the whole
  * configuration at once. Changes are not written to the file.
+ *
+ * <p>On a cluster member, the values that the cluster has committed override the server's own, and pending changes override both.
  */
 public final class LiveSettings {
     private static final String CHANGED = "CONFIG SET";
     private static final String DEFAULT = "default";
+    private static final String CLUSTER = "cluster";
+    private static final long COMMIT_SECONDS_MAX = 60;
+
+    /** Commits replicated settings in a cluster, without blocking. */
+    @FunctionalInterface
+    public interface Replicator {
+        /** Completes with false if the cluster cannot replicate settings yet. */
+        CompletionStage<Boolean> commit(Map<String, String> changes);
+    }
 
     /**
      * A setting in force.
@@ -39,6 +56,13 @@ public final class LiveSettings {
     /** Derived from the configuration, and stored because every write needs it. */
     private volatile long memoryMaxBytes;
 
+    private volatile Replicator replicator = _ -> CompletableFuture.completedFuture(false);
+
+    // Guarded by this.
+    private LoadedConfig local;
+    private Map<String, String> committed = Map.of();
+    private final Map<String, String> pending = new HashMap<>();
+
     public LiveSettings(SynapConfig config) {
         this(LoadedConfig.of(config));
     }
@@ -46,6 +70,7 @@ public final class LiveSettings {
     public LiveSettings(LoadedConfig loaded) {
         this.source = loaded.source();
         this.current = loaded;
+        this.local = loaded;
         this.memoryMaxBytes = loaded.config().memoryLimitBytes();
     }
 
@@ -81,12 +106,151 @@ public final class LiveSettings {
     }
 
     /**
-     * Changes several settings, all or none.
+     * Changes several settings at once, all or none. In a cluster, replicated settings become {@link #pending}.
      *
      * @param changes paths such as {@code memory.max}, with their new values as text
      * @throws ConfigException if a setting is unknown, cannot change while the server runs, or does not allow the value
      */
-    public void change(Map<String, String> changes) {
+    public synchronized void change(Map<String, String> changes) {
+        check(changes);
+        local = changed(local, select(changes, false), CHANGED);
+        pending.putAll(select(changes, true));
+        publish();
+    }
+
+    /** As {@link #change}, but completes when the cluster has committed the replicated settings. If that fails, no other one changes. */
+    public CompletionStage<Void> commit(Map<String, String> changes) {
+        check(changes);
+        Map<String, String> replicated = select(changes, true);
+        if (replicated.isEmpty()) {
+            change(changes);
+            return CompletableFuture.completedFuture(null);
+        }
+        return replicator.commit(replicated).thenAccept(done -> change(done ? select(changes, false) : changes));
+    }
+
+    private void check(Map<String, String> changes) {
+        var _ = changed(
+                changed(current, select(changes, false), CHANGED), withoutResets(select(changes, true)), CHANGED);
+    }
+
+    private Map<String, String> select(Map<String, String> changes, boolean replicated) {
+        Map<String, String> selected = new LinkedHashMap<>(changes);
+        selected.keySet().removeIf(path -> isReplicated(path) != replicated);
+        return selected;
+    }
+
+    private boolean isReplicated(String path) {
+        SettingDefinition setting = Catalogue.OF_SYNAP.find(path);
+        return setting != null && setting.replicated() && config().cluster().enabled();
+    }
+
+    /** The empty text removes the cluster's value of a replicated setting. */
+    private static Map<String, String> withoutResets(Map<String, String> texts) {
+        Map<String, String> rest = new HashMap<>(texts);
+        rest.values().removeIf(String::isEmpty);
+        return rest;
+    }
+
+    /** Sets who commits replicated settings. */
+    public void replicateBy(Replicator cluster) {
+        replicator = cluster;
+    }
+
+    /** The changes of replicated settings that hold on this server, and are not committed yet. */
+    public synchronized Map<String, String> pending() {
+        return Map.copyOf(pending);
+    }
+
+    /**
+     * Applies the values that the cluster has committed.
+     *
+     * @param settled the pending changes that these include or supersede
+     */
+    public synchronized void committed(Map<String, String> values, Map<String, String> settled) {
+        if (pending.entrySet().removeAll(settled.entrySet()) || !values.equals(committed)) {
+            committed = select(values, true);
+            publish();
+        }
+    }
+
+    /**
+     * Reads the file again, and applies what can change while the server runs. The environment and the command line still
+     * override the file. A value of the cluster stays, unless the file has another value than when it was last read: then this blocks until
+     * the cluster has committed that one.
+     *
+     * @return the settings that have changed
+     * @throws ConfigException if the file is wrong, or the commit fails; nothing else changes then
+     */
+    public List<Reloaded> reload() {
+        ConfigSource from = source;
+        if (from == null || from.isStandardInput()) {
+            throw new ConfigException(List.of("the server has not read its settings from a file"));
+        }
+        LoadedConfig read = from.load();
+        SynapConfig before = config();
+        Map<String, String> edited = editedClusterValues(read.config());
+        if (!edited.isEmpty()) {
+            try {
+                commit(edited)
+                        .toCompletableFuture()
+                        .orTimeout(COMMIT_SECONDS_MAX, TimeUnit.SECONDS)
+                        .join();
+            } catch (CompletionException | SynapException failed) {
+                throw new ConfigException(List.of(edited.keySet() + ": the cluster has not confirmed the change: "
+                        + Objects.requireNonNullElse(failed.getCause(), failed).getMessage()));
+            }
+        }
+        return replaceWith(read, before);
+    }
+
+    private synchronized Map<String, String> editedClusterValues(SynapConfig read) {
+        Map<String, Object> before = Catalogue.OF_SYNAP.valuesOf(local.config());
+        Map<String, String> edited = new HashMap<>();
+        Catalogue.OF_SYNAP.valuesOf(read).forEach((path, value) -> {
+            if (committed.containsKey(path) && !value.equals(before.get(path))) {
+                edited.put(path, Catalogue.OF_SYNAP.required(path).type().write(value));
+            }
+        });
+        return edited;
+    }
+
+    private synchronized List<Reloaded> replaceWith(LoadedConfig read, SynapConfig before) {
+        Map<String, Object> old = Catalogue.OF_SYNAP.valuesOf(before);
+        Map<String, Object> now = Catalogue.OF_SYNAP.valuesOf(config());
+        List<Reloaded> report = new ArrayList<>();
+        Map<String, Object> applied = new HashMap<>();
+        Map<String, String> places = new HashMap<>();
+        Catalogue.OF_SYNAP.valuesOf(read.config()).forEach((path, value) -> {
+            SettingDefinition setting = Catalogue.OF_SYNAP.required(path);
+            boolean same = value.equals(old.get(path));
+            boolean overridden = committed.containsKey(path) && !value.equals(now.get(path));
+            if (!same && !overridden) {
+                report.add(new Reloaded(path, setting.type().write(value), setting.live()));
+            }
+            // The same value can come from another line.
+            if (same || setting.live()) {
+                applied.put(path, value);
+                places.put(path, read.places().getOrDefault(path, DEFAULT));
+            }
+        });
+        local = merged(local, applied, places, new ArrayList<>());
+        pending.keySet().retainAll(committed.keySet());
+        publish();
+        return report;
+    }
+
+    /** This server's own settings with other values for some of them, for a server that starts again. */
+    public synchronized LoadedConfig with(Map<String, ?> values) {
+        Map<String, Object> all = new HashMap<>(Catalogue.OF_SYNAP.valuesOf(local.config()));
+        all.putAll(values);
+        return new LoadedConfig(Catalogue.OF_SYNAP.build(all, SynapConfig.class), local.places(), source);
+    }
+
+    private static LoadedConfig changed(LoadedConfig base, Map<String, String> changes, String place) {
+        if (changes.isEmpty()) {
+            return base;
+        }
         List<String> problems = new ArrayList<>();
         Map<String, Object> values = new HashMap<>();
         Map<String, String> places = new HashMap<>();
@@ -97,61 +261,18 @@ public final class LiveSettings {
             } else if (!setting.live()) {
                 problems.add(path + ": cannot change while the server runs");
             } else {
-                places.put(path, CHANGED);
+                places.put(path, place);
                 setting.type()
                         .read(text)
                         .ifPresentOrElse(value -> values.put(path, value), () -> problems.add(setting.complaint(text)));
             }
         });
-        apply(values, places, problems);
+        return merged(base, values, places, problems);
     }
 
-    /**
-     * Reads the file again, and applies what can change while the server runs. The environment and the command line still
-     * override the file.
-     *
-     * @return the settings that have changed
-     * @throws ConfigException if the file is wrong; nothing changes then
-     */
-    public List<Reloaded> reload() {
-        ConfigSource from = source;
-        if (from == null || from.isStandardInput()) {
-            throw new ConfigException(List.of("the server has not read its settings from a file"));
-        }
-        return replaceWith(from.load());
-    }
-
-    private synchronized List<Reloaded> replaceWith(LoadedConfig read) {
-        Map<String, Object> now = Catalogue.OF_SYNAP.valuesOf(config());
-        List<Reloaded> report = new ArrayList<>();
-        Map<String, Object> applied = new HashMap<>();
-        Map<String, String> places = new HashMap<>();
-        Catalogue.OF_SYNAP.valuesOf(read.config()).forEach((path, value) -> {
-            SettingDefinition setting = Catalogue.OF_SYNAP.required(path);
-            boolean same = value.equals(now.get(path));
-            if (!same) {
-                report.add(new Reloaded(path, setting.type().write(value), setting.live()));
-            }
-            // The same value can come from another line.
-            if (same || setting.live()) {
-                applied.put(path, value);
-                places.put(path, read.places().getOrDefault(path, DEFAULT));
-            }
-        });
-        apply(applied, places, new ArrayList<>());
-        return report;
-    }
-
-    /** The settings in force with other values for some of them, for a server that starts again. */
-    public synchronized LoadedConfig with(Map<String, ?> values) {
-        Map<String, Object> all = new HashMap<>(Catalogue.OF_SYNAP.valuesOf(config()));
-        all.putAll(values);
-        return new LoadedConfig(Catalogue.OF_SYNAP.build(all, SynapConfig.class), current.places(), source);
-    }
-
-    /** The listeners are called under the lock, so that the last call has the last change. */
-    private synchronized void apply(Map<String, Object> values, Map<String, String> places, List<String> problems) {
-        Map<String, Object> all = new HashMap<>(Catalogue.OF_SYNAP.valuesOf(config()));
+    private static LoadedConfig merged(
+            LoadedConfig base, Map<String, Object> values, Map<String, String> places, List<String> problems) {
+        Map<String, Object> all = new HashMap<>(Catalogue.OF_SYNAP.valuesOf(base.config()));
         all.putAll(values);
         SynapConfig changed = Catalogue.OF_SYNAP.build(all, SynapConfig.class);
         for (Conflict conflict : Conflict.of(changed)) {
@@ -160,10 +281,18 @@ public final class LiveSettings {
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        Map<String, String> allPlaces = new HashMap<>(current.places());
+        Map<String, String> allPlaces = new HashMap<>(base.places());
         allPlaces.putAll(places);
-        memoryMaxBytes = changed.memoryLimitBytes();
-        current = new LoadedConfig(changed, allPlaces, source);
-        listeners.forEach(listener -> listener.accept(changed));
+        return new LoadedConfig(changed, allPlaces, base.source());
+    }
+
+    /** The listeners are called under the lock, so that the last call has the last change. */
+    private synchronized void publish() {
+        Map<String, String> cluster = new HashMap<>(committed);
+        cluster.keySet().removeAll(pending.keySet());
+        LoadedConfig next = changed(changed(local, cluster, CLUSTER), withoutResets(pending), CHANGED);
+        memoryMaxBytes = next.config().memoryLimitBytes();
+        current = next;
+        listeners.forEach(listener -> listener.accept(next.config()));
     }
 }

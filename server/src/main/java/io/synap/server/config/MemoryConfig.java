@@ -14,7 +14,11 @@ public record MemoryConfig(
                         + " container's memory.")
         OptionalLong max,
 
-        @Setting(value = "noeviction", live = true, about = "Which keys are evicted when memory is full.")
+        @Setting(
+                value = "noeviction",
+                live = true,
+                replicated = true,
+                about = "Which keys are evicted when memory is full.")
         EvictionPolicy policy,
 
         @Setting(

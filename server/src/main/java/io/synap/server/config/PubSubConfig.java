@@ -34,6 +34,7 @@ public record PubSubConfig(
                 pattern = "off|[AKEg$lshzxetdnm]+",
                 form = "off, or some of the letters AKEg$lshzxetdnm",
                 live = true,
+                replicated = true,
                 about = "Which keyspace notifications are published, with the letters of Redis: K to channels of keys,"
                         + " E to channels of events, and kinds of events; see docs/notifications.md.")
         String notifyKeyspaceEvents) {

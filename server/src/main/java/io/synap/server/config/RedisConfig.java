@@ -2,12 +2,15 @@ package io.synap.server.config;
 
 import io.synap.protocol.resp.Glob;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +50,20 @@ public final class RedisConfig {
      * @return the error line without its leading minus, or empty on success
      */
     public Optional<String> set(List<String> pairs) {
+        return set(pairs, live::change);
+    }
+
+    /** As {@link #set(List)}, but completes when a cluster has committed the replicated settings. */
+    public CompletableFuture<Optional<String>> commit(List<String> pairs) {
+        List<CompletableFuture<Void>> commits = new ArrayList<>();
+        Optional<String> error =
+                set(pairs, changes -> commits.add(live.commit(changes).toCompletableFuture()));
+        return commits.isEmpty()
+                ? CompletableFuture.completedFuture(error)
+                : commits.getFirst().thenApply(_ -> error);
+    }
+
+    private Optional<String> set(List<String> pairs, Consumer<Map<String, String>> apply) {
         if (pairs.isEmpty() || pairs.size() % 2 != 0) {
             return Optional.of("ERR wrong number of arguments for 'config|set' command");
         }
@@ -66,7 +83,7 @@ public final class RedisConfig {
             }
         }
         try {
-            live.change(changes);
+            apply.accept(changes);
             return Optional.empty();
         } catch (ConfigException e) {
             return failed(seen.keySet().iterator().next(), e.problems().getFirst());

@@ -64,6 +64,7 @@ public record RespConfig(
                 value = "0",
                 range = "0..2147483647",
                 live = true,
+                replicated = true,
                 about = "Seconds without data after which a connection is closed; 0: never.")
         int idleTimeoutSeconds,
 

@@ -4,7 +4,8 @@ import io.synap.protocol.text.NearestWords;
 import java.util.Locale;
 
 /** A setting, as declared by a record component. */
-record SettingDefinition(String path, ValueType type, Object byDefault, boolean live, String about) {
+record SettingDefinition(
+        String path, ValueType type, Object byDefault, boolean live, boolean replicated, String about) {
     /** The environment variable of the setting: {@code http.port} is {@code SYNAP_HTTP_PORT}. */
     String environmentName() {
         return EnvironmentNames.PREFIX + path.replace('.', '_').toUpperCase(Locale.ROOT);

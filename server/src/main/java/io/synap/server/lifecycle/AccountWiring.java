@@ -16,6 +16,7 @@ import io.synap.server.node.Role;
 import io.synap.server.security.AuditLog;
 import io.synap.server.telemetry.Telemetry;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.HexFormat;
@@ -93,6 +94,13 @@ final class AccountWiring {
                         key.strip(),
                         Accounts.ADMIN_KEY_CHARS_MIN,
                         file.orElse("the variable " + AuthConfig.ADMIN_KEY_VARIABLE)));
+    }
+
+    /** The file with the token secret of a cluster member; empty if its configuration gives the secret. */
+    static Optional<Path> generatedSecret(SynapConfig config) {
+        return config.auth().tokenSecretFile().isPresent() || ReplicationWiring.hasSecret(config.replication())
+                ? Optional.empty()
+                : Optional.of(config.persistence().dir().resolve(TOKEN_SECRET));
     }
 
     private static String tokenSecret(SynapConfig config, SecureRandom random) throws IOException {

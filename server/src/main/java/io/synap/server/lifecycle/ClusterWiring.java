@@ -16,6 +16,7 @@ import io.synap.server.config.TlsConfig;
 import io.synap.server.node.FeatureLevel;
 import io.synap.server.node.Node;
 import io.synap.server.replica.Replication;
+import io.synap.server.shards.GroupOffice;
 import io.synap.server.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -102,7 +104,15 @@ final class ClusterWiring {
             copy.start();
             // It copies the data of a member that has a leader.
             telemetry.add(families -> ClusterMetrics.leaderKnown(families, copies.isConnected()));
-            return copy;
+            GroupOffice rpc = GroupOffice.ofSpare(
+                    storage.node(),
+                    group,
+                    Objects.requireNonNull(storage.source()).log());
+            features.shareState(rpc.questions());
+            return () -> {
+                copy.close();
+                rpc.close();
+            };
         }
         Membership membership = new Membership(new Membership.Parts(
                 config.cluster(),
@@ -139,6 +149,7 @@ final class ClusterWiring {
         Map<String, String> present = new TreeMap<>(limits);
         // It can change while the server runs, and its default is a percentage.
         present.put("memory.max", (node.budget().maxBytes() >> 20) + Setup.MEGABYTES);
+        present.put("memory.policy", node.budget().policy().toString());
         return new Setup(
                 Version.current(), FeatureLevel.MAX, node.featureLevel().get(), present);
     }

@@ -372,8 +372,8 @@ final class HttpWiring implements Admin {
     }
 
     @Override
-    public void changeSetting(String name, String value) {
-        operations.changeSetting(name, value);
+    public CompletionStage<Void> changeSetting(String name, String value) {
+        return operations.changeSetting(name, value);
     }
 
     @Override

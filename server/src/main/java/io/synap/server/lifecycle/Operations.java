@@ -146,9 +146,9 @@ final class Operations {
     }
 
     /** @throws SynapException INVALID_ARGUMENT if the setting cannot get this value */
-    void changeSetting(String name, String value) {
+    CompletionStage<Void> changeSetting(String name, String value) {
         try {
-            live.change(Map.of(name, value));
+            return live.commit(Map.of(name, value));
         } catch (ConfigException wrong) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, String.join("; ", wrong.problems()));
         }

@@ -24,9 +24,10 @@ import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 
 /** Creates the settings of the Redis protocol, and provides what its administrative commands need. Thread-safe. */
 final class RespWiring implements RespAdmin {
@@ -109,8 +110,8 @@ final class RespWiring implements RespAdmin {
     }
 
     @Override
-    public @Nullable String configSet(List<String> pairs) {
-        return names.set(pairs).orElse(null);
+    public CompletableFuture<Optional<String>> configSet(List<String> pairs, boolean mayWait) {
+        return mayWait ? names.commit(pairs) : CompletableFuture.completedFuture(names.set(pairs));
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.synap.replication.consensus.Group;
 import io.synap.replication.shipping.ClientPorts;
 import io.synap.server.account.Accounts;
 import io.synap.server.audit.RoomAuditLog;
+import io.synap.server.cluster.ClusterSettings;
 import io.synap.server.command.AccessControl;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
@@ -242,6 +243,7 @@ public final class SynapServer {
                 new RespWiring(live, operations, telemetry, opened, copies),
                 () -> new RespMetricsWiring(telemetry, tracing.tracing()));
         RespWiring.follow(edge, config, live);
+        ClusterSettings settings = new ClusterSettings(storage.node(), live);
         resp = edge;
         if (config.resp().enabled()) {
             respPort = Edges.await(
@@ -263,7 +265,7 @@ public final class SynapServer {
         // Replicas are told where clients connect.
         copies.start();
         if (group != null) {
-            GroupWiring all = new GroupWiring(config.auth(), opened, pubSub, events, rooms.completions());
+            var all = new GroupWiring(config, opened, pubSub, events, rooms.completions(), settings, edge.libraries());
             membership = joining.join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
         }
         tls.watch();

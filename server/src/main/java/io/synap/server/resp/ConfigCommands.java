@@ -5,6 +5,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** CONFIG: shows and changes settings by their names in Redis. Confined to one event loop. */
 final class ConfigCommands {
@@ -53,12 +55,17 @@ final class ConfigCommands {
         for (int i = 2; i < call.count(); i++) {
             pairs.add(call.text(i));
         }
-        String error = admin.configSet(pairs);
-        if (error == null) {
-            call.reply().ok();
+        CompletableFuture<Optional<String>> result =
+                admin.configSet(pairs, !call.access().isInUnit());
+        if (result.isDone() && !result.isCompletedExceptionally()) {
+            answer(call.reply(), result.resultNow());
         } else {
-            call.reply().error(error);
+            call.caller().suspend().completeAfter(result, ConfigCommands::answer);
         }
+    }
+
+    private static void answer(Reply reply, Optional<String> error) {
+        error.ifPresentOrElse(reply::error, reply::ok);
     }
 
     private void resetStatistics(Call call) {

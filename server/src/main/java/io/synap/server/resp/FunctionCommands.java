@@ -1,7 +1,5 @@
 package io.synap.server.resp;
 
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import io.synap.protocol.rdb.Payload;
 import io.synap.protocol.rdb.RdbException;
 import io.synap.protocol.resp.Glob;
@@ -18,11 +16,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.slf4j.LoggerFactory;
 
 /** FCALL, FCALL_RO and FUNCTION. Confined to one event loop. */
 final class FunctionCommands {
@@ -108,16 +104,25 @@ final class FunctionCommands {
         Library library =
                 Library.of(ScriptCommands.code(call, call.count() - 1), runner.interpreter(), scripts.limits());
         change(call, reply -> reply.bulk(library.name()), all -> {
-            if (all.put(library.name(), library) != null && !replaces) {
+            if (displaces(all, library) && !replaces) {
                 throw Call.error("Library '" + library.name() + "' already exists");
             }
         });
     }
 
+    /**
+     * Adds a library, and returns whether its name was taken. Cluster clients of Redis send each change to the leaders of all groups, so
+     * changes of shared libraries are idempotent.
+     */
+    private boolean displaces(Map<String, Library> all, Library library) {
+        Library before = all.put(library.name(), library);
+        return before != null && !(libraries.isShared() && before.hasCodeOf(library));
+    }
+
     private void delete(Call call) {
         String name = call.arguments().latin1(2, Script.BYTES_MAX);
         change(call, Reply::ok, all -> {
-            if (all.remove(name) == null) {
+            if (all.remove(name) == null && !libraries.isShared()) {
                 throw Call.error("Library not found");
             }
         });
@@ -148,7 +153,7 @@ final class FunctionCommands {
                 all.clear();
             }
             for (Library library : restored) {
-                if (all.put(library.name(), library) != null && !replaces) {
+                if (displaces(all, library) && !replaces) {
                     throw Call.error("Library " + library.name() + " already exists");
                 }
             }
@@ -176,16 +181,7 @@ final class FunctionCommands {
 
     private void change(Call call, Consumer<Reply> answer, Consumer<Map<String, Library>> change) {
         CompletionStage<?> done = libraries.change(call.arguments().bytesFrom(0), change);
-        Suspension suspension = call.caller().suspend();
-        var _ = done.whenComplete((_, failure) -> {
-            Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-            if (cause != null && !(cause instanceof SynapException)) {
-                LoggerFactory.getLogger(FunctionCommands.class).error("the libraries could not be changed", cause);
-            }
-            SynapException error =
-                    cause instanceof SynapException known ? known : new SynapException(ErrorCode.INTERNAL);
-            suspension.completeFromAnywhere(cause == null ? answer : reply -> reply.error(error));
-        });
+        call.caller().suspend().completeAfter(done, (reply, _) -> answer.accept(reply));
     }
 
     private void dump(Call call) {

@@ -5,8 +5,9 @@ import io.synap.server.replica.ReplicationAdmin;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 
 /** The operations of the whole server that administrative commands need. Thread-safe. */
 public interface RespAdmin {
@@ -17,10 +18,10 @@ public interface RespAdmin {
      * Changes settings by their names in Redis, all or none.
      *
      * @param pairs alternating names and values
-     * @return the error line without its leading minus, or null on success
+     * @param mayWait false if the result must be complete at once; a cluster commits replicated settings afterwards then
+     * @return the error line without its leading minus, or empty on success
      */
-    @Nullable
-    String configSet(List<String> pairs);
+    CompletableFuture<Optional<String>> configSet(List<String> pairs, boolean mayWait);
 
     /** Adds lines to a section of INFO, whose name is in lower case. */
     default void info(String section, BiConsumer<String, Object> line) {}

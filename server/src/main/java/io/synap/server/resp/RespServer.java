@@ -5,6 +5,7 @@ import io.synap.server.command.AccessControl;
 import io.synap.server.node.BufferBudget;
 import io.synap.server.node.Node;
 import io.synap.server.pubsub.PubSub;
+import io.synap.server.script.Libraries;
 import io.synap.server.script.ScriptLimits;
 import io.synap.server.socket.FreePorts;
 import io.synap.server.tls.ListenerTls;
@@ -85,6 +86,11 @@ public final class RespServer {
     /** Changes settings while it runs; open connections stay open. */
     public void change(RespTuning tuning) {
         shared.change(tuning);
+    }
+
+    /** The function libraries, which all transports use. */
+    public Libraries libraries() {
+        return shared.scripts().libraries();
     }
 
     /** Sets the limits of the scripts that begin later. */

@@ -1,13 +1,19 @@
 package io.synap.server.resp;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * A command that stops its connection until it is answered. Confined to the connection's event loop, except where
@@ -95,6 +101,19 @@ final class Suspension {
     /** As {@link #complete}, from any thread. */
     void completeFromAnywhere(Consumer<Reply> answer) {
         eventLoop.execute(() -> complete(0, answer));
+    }
+
+    /** Answers with the result or the error of work on another thread. */
+    <T> void completeAfter(CompletionStage<T> work, BiConsumer<Reply, T> answer) {
+        var _ = work.whenComplete((result, failure) -> {
+            Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+            if (cause != null && !(cause instanceof SynapException)) {
+                LoggerFactory.getLogger(Suspension.class).error("a suspended command has failed", cause);
+            }
+            SynapException error =
+                    cause instanceof SynapException known ? known : new SynapException(ErrorCode.INTERNAL);
+            completeFromAnywhere(cause == null ? reply -> answer.accept(reply, result) : reply -> reply.error(error));
+        });
     }
 
     /** Ends the timer and runs the action for the end. */

@@ -4,6 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.node.Records;
+import io.synap.server.shards.StateSync;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -43,6 +44,9 @@ public final class Libraries {
     private final AtomicLong pendingBytes = new AtomicLong();
     private volatile State state = new State(-1, Map.of(), Map.of());
     private CompletionStage<?> last = CompletableFuture.completedFuture(0L);
+    private CompletionStage<?> lastStored = last;
+
+    private volatile @Nullable LibrarySync sync;
 
     /** A function with its library. */
     public record Found(Library library, Library.Function function) {}
@@ -109,21 +113,37 @@ public final class Libraries {
         pendingBytes.addAndGet(bytes + CHANGE_BYTES);
         // The failure of the earlier change has gone to its own caller.
         last = last.handle((_, _) -> change)
-                .thenCompose(this::apply)
+                .thenCompose(this::route)
                 .whenComplete((_, _) -> pendingBytes.addAndGet(-bytes - CHANGE_BYTES));
         return last;
+    }
+
+    /** Keeps the libraries the same in all shard groups. */
+    public void connect(StateSync groups) {
+        sync = LibrarySync.connect(this, groups);
+    }
+
+    /** Whether a change also reaches other shard groups. */
+    public boolean isShared() {
+        LibrarySync groups = sync;
+        return groups != null && groups.isActive();
+    }
+
+    private CompletionStage<?> route(Consumer<Map<String, Library>> change) {
+        return isShared() ? Objects.requireNonNull(sync).change(change) : store(change);
+    }
+
+    /** Applies a change to the records of this group, after all earlier ones. */
+    synchronized CompletionStage<?> store(Consumer<Map<String, Library>> change) {
+        lastStored = lastStored.handle((_, _) -> change).thenCompose(this::apply);
+        return lastStored;
     }
 
     private CompletionStage<Long> apply(Consumer<Map<String, Library>> change) {
         Head old = head();
         Map<String, Library> libraries = read();
         change.accept(libraries);
-        var _ = functions(libraries);
-        byte[] all = encode(libraries.values());
-        if (all.length > BYTES_MAX) {
-            throw new SynapException(
-                    ErrorCode.LIMIT_REACHED, "all libraries together can have " + BYTES_MAX + " bytes");
-        }
+        byte[] all = checked(libraries);
         Head next = new Head(0, 1 - old.side(), Math.ceilDiv(all.length, Records.VALUE_BYTES_MAX));
         CompletionStage<Long> done = CompletableFuture.completedFuture(0L);
         for (int i = 0; i < next.parts(); i++) {
@@ -138,6 +158,17 @@ public final class Libraries {
             done = done.thenCompose(_ -> records.remove(name, Records.ANY_VERSION));
         }
         return done;
+    }
+
+    /** Encodes libraries, unless they are too large or two functions have the same name. */
+    static byte[] checked(Map<String, Library> libraries) {
+        var _ = functions(libraries);
+        byte[] all = encode(libraries.values());
+        if (all.length > BYTES_MAX) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED, "all libraries together can have " + BYTES_MAX + " bytes");
+        }
+        return all;
     }
 
     private Head head() {
@@ -196,7 +227,7 @@ public final class Libraries {
         out.writeBytes(Objects.requireNonNullElse(text, "").getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    private static Map<String, Library> decode(ByteBuffer in) {
+    static Map<String, Library> decode(ByteBuffer in) {
         Map<String, Library> libraries = new TreeMap<>();
         while (in.hasRemaining()) {
             String name = text(in, in.getInt());

@@ -1,5 +1,6 @@
 package io.synap.server.script;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -55,5 +56,10 @@ public record Library(String name, Script script, List<Function> functions) {
             throw Script.error("Engine '" + words.getFirst().substring(2) + "' not found");
         }
         return name;
+    }
+
+    /** Whether another library has the same code. */
+    public boolean hasCodeOf(Library other) {
+        return Arrays.equals(script.code(), other.script.code());
     }
 }

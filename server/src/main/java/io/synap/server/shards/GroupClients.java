@@ -5,12 +5,21 @@ import io.synap.replication.consensus.Member;
 import io.synap.server.node.Node;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 
-/** Opens clients for the groups of the cluster, the own one included. Thread-safe. */
-public record GroupClients(Node node, Group own) {
+/**
+ * Opens clients for the groups of the cluster, the own one included. Thread-safe.
+ *
+ * @param listText the text of the current {@link GroupList}
+ */
+public record GroupClients(Node node, Group own, Supplier<String> listText) {
 
     /** For most questions. Some wait until a majority has agreed, or until a shard is loaded. */
     static final Duration PATIENCE = Duration.ofSeconds(15);
+
+    public GroupClients(Node node, Group own) {
+        this(node, own, () -> node.groups().list());
+    }
 
     /** A client for the leader of a group. The caller closes it. */
     public GroupClient of(int group, Duration patience) {
@@ -22,7 +31,7 @@ public record GroupClients(Node node, Group own) {
     }
 
     GroupList list() {
-        return GroupList.of(node.groups().list());
+        return GroupList.of(listText.get());
     }
 
     /** The members of a group; none if there is no such group. */

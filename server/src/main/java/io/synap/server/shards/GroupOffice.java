@@ -83,14 +83,18 @@ public final class GroupOffice implements AutoCloseable {
 
     /** @param log this member's own log of what was agreed on */
     public GroupOffice(Node node, Group group, OperationLog log) {
-        this.node = node;
-        this.clients = new GroupClients(node, group);
+        this(new GroupClients(node, group), log);
+        node.groups().gathering(features);
+    }
+
+    private GroupOffice(GroupClients clients, OperationLog log) {
+        this.node = clients.node();
+        this.clients = clients;
         this.writer = new ShardWriter(node);
         this.arrivals = new Arrivals(node, writer);
         this.departures = new Departures(log, writer, clients, threads);
         this.changes = new GroupChanges(clients, writer);
         this.features = new GroupQuestions(clients, writer, threads, handlers::put);
-        node.groups().gathering(features);
         handlers.put(GroupState.QUESTION, question -> this::describe);
         handlers.put(Arrivals.BEGIN, arrivals::begin);
         handlers.put(Arrivals.PIECE, arrivals::piece);
@@ -104,6 +108,11 @@ public final class GroupOffice implements AutoCloseable {
     /** For the features of the server. */
     public GroupQuestions questions() {
         return features;
+    }
+
+    /** For a spare. It only sends RPCs, so it is never started. */
+    public static GroupOffice ofSpare(Node node, Group group, OperationLog log) {
+        return new GroupOffice(new GroupClients(node, group, () -> storedList(node)), log);
     }
 
     /** Sets what a group has to meet that is added. */
@@ -122,11 +131,15 @@ public final class GroupOffice implements AutoCloseable {
     }
 
     private synchronized void readList() {
-        RecordState record = node.records().get(GroupList.RECORD);
-        String text = record == null ? "" : new String(record.value().toArray(), StandardCharsets.UTF_8);
+        String text = storedList(node);
         GroupList list = GroupList.of(text);
         node.groups().are(list.self(), list.others(), text);
         changed.release();
+    }
+
+    private static String storedList(Node node) {
+        RecordState record = node.records().get(GroupList.RECORD);
+        return record == null ? "" : new String(record.value().toArray(), StandardCharsets.UTF_8);
     }
 
     private void run() {

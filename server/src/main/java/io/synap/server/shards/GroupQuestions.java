@@ -104,6 +104,11 @@ public final class GroupQuestions implements Gathering {
         return node;
     }
 
+    /** The number of the own group. */
+    int self() {
+        return clients.list().self();
+    }
+
     /** Sets who answers one kind of question. */
     public void on(String kind, Handler handler) {
         handlers.accept(kind, question -> {

@@ -84,7 +84,9 @@ final class FakeAdmin implements Admin {
     }
 
     @Override
-    public void changeSetting(String name, String value) {}
+    public CompletionStage<Void> changeSetting(String name, String value) {
+        return CompletableFuture.completedFuture(null);
+    }
 
     @Override
     public List<Map<String, Object>> slowLog() {

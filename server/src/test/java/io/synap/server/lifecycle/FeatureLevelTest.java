@@ -46,8 +46,8 @@ class FeatureLevelTest {
                 .write("role/r", 0, "{\"grants\":[{\"resource\":\"replay:a\",\"actions\":[\"write\"]}]}")
                 .toCompletableFuture()
                 .join();
-        Eventually.until(() -> level.allows(FeatureLevel.MAX));
-        assertThat(level.allows(FeatureLevel.MAX + 1)).isFalse();
+        Eventually.until(() -> level.allows(3));
+        assertThat(level.allows(FeatureLevel.SHARED_STATE)).isFalse();
         level.raise(FeatureLevel.MAX + 1);
         Eventually.until(server::failed);
         server.close();

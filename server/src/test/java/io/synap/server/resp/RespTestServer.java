@@ -32,7 +32,9 @@ import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
@@ -312,8 +314,8 @@ public final class RespTestServer implements AutoCloseable {
         }
 
         @Override
-        public @Nullable String configSet(List<String> pairs) {
-            return names.set(pairs).orElse(null);
+        public CompletableFuture<Optional<String>> configSet(List<String> pairs, boolean mayWait) {
+            return names.commit(pairs);
         }
 
         @Override

@@ -57,11 +57,11 @@ public interface Admin {
     CompletionStage<List<Map<String, Object>>> reloadSettings();
 
     /**
-     * Changes a setting until the server stops or reads its file again.
+     * Changes a setting until the server stops or reads its file again. In a cluster, a replicated setting is committed for all members.
      *
      * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT if it is unknown, needs a restart or refuses the value
      */
-    void changeSetting(String name, String value);
+    CompletionStage<Void> changeSetting(String name, String value);
 
     /** The slow commands of the Redis protocol, newest first. */
     List<Map<String, Object>> slowLog();

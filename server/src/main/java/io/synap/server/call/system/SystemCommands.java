@@ -78,8 +78,9 @@ public final class SystemCommands {
     private void change(CommandCall call) {
         NativeText name = new NativeText();
         call.name(0, name, "name");
-        admin.changeSetting(NameText.of(name.toArray()), call.payload().text("value"));
-        call.out().beginObject().name("success").flag(true).endObject();
+        call.await(
+                admin.changeSetting(NameText.of(name.toArray()), call.payload().text("value")),
+                _ -> call.out().beginObject().name("success").flag(true).endObject());
     }
 
     private void slowLog(CommandCall call) {

@@ -1,0 +1,201 @@
+package io.synap.server.script;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.node.FeatureLevel;
+import io.synap.server.node.Groups;
+import io.synap.server.node.Node;
+import io.synap.server.node.Records;
+import io.synap.server.shards.GroupClient.Body;
+import io.synap.server.shards.StateSync;
+import io.synap.server.shards.Wire;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the function libraries the same in all shard groups. Thread-safe.
+ *
+ * <p>A group first merges its own libraries into those of group 1. While they conflict, it keeps its own and changes them locally. After the
+ * merge it has a copy, and sends each change to group 1 as a compare-and-set of all libraries.
+ */
+final class LibrarySync {
+    private static final Logger LOG = LoggerFactory.getLogger(LibrarySync.class);
+    private static final String SUBJECT = "function libraries";
+    private static final String READ = "read libraries";
+    private static final String REPLACE = "replace libraries";
+    /** The record that marks the libraries of this group as a copy. */
+    private static final String MERGED = "merged-functions";
+
+    private static final int ATTEMPTS_MAX = 16;
+
+    private final Libraries libraries;
+    private final StateSync sync;
+    private final Node node;
+    /** Orders the pulls and the local changes of this group. */
+    private final ReentrantLock lock = new ReentrantLock();
+    /** The last that group 1 has sent, so that a lasting conflict does not transfer them again and again. */
+    private volatile Map<String, Library> received = Map.of();
+
+    private LibrarySync(Libraries libraries, StateSync sync) {
+        this.libraries = libraries;
+        this.sync = sync;
+        this.node = sync.rpc().node();
+    }
+
+    static LibrarySync connect(Libraries libraries, StateSync sync) {
+        LibrarySync shared = new LibrarySync(libraries, sync);
+        sync.rpc().on(READ, shared::answerRead);
+        sync.rpc().on(REPLACE, shared::answerReplace);
+        sync.onPull(SUBJECT, shared::pull);
+        return shared;
+    }
+
+    boolean isActive() {
+        return sync.isEnabled() && !node.groups().others().isEmpty();
+    }
+
+    /** Completes when the change is committed, and each reachable group has it. */
+    CompletionStage<?> change(Consumer<Map<String, Library>> change) {
+        return sync.rpc().start(_ -> {
+            try {
+                if (!changeLocally(change)) {
+                    changeInFirstGroup(sync::askFirst, change);
+                }
+            } catch (IOException unknown) {
+                LOG.debug("a change of the libraries has an unknown outcome", unknown);
+                throw new SynapException(ErrorCode.LEADER_LOST);
+            }
+            sync.notifyGroups(SUBJECT);
+            return true;
+        });
+    }
+
+    /** Returns false if this group has only a copy. */
+    private boolean changeLocally(Consumer<Map<String, Library>> change) throws IOException, InterruptedException {
+        lock.lockInterruptibly();
+        try {
+            if (!sync.isFirstGroup() && node.records().get(MERGED) != null) {
+                return false;
+            }
+            StateSync.await(libraries.store(change));
+            return true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Sends an RPC to group 1. */
+    private interface Rpc {
+        DataInputStream ask(String kind, Body body) throws IOException, InterruptedException;
+    }
+
+    private DataInputStream askOnce(String kind, Body body) throws IOException {
+        return sync.rpc().ask(Groups.FIRST, kind, body);
+    }
+
+    private void changeInFirstGroup(Rpc reader, Consumer<Map<String, Library>> change)
+            throws IOException, InterruptedException {
+        for (int attempt = 1; ; attempt++) {
+            Map<String, Library> all = new TreeMap<>(read(reader));
+            String expected = digest(all);
+            change.accept(all);
+            byte[] encoded = Libraries.checked(all);
+            try {
+                var _ = askOnce(REPLACE, out -> {
+                    out.writeUTF(expected);
+                    Wire.write(out, encoded);
+                });
+                return;
+            } catch (SynapException refused) {
+                if (refused.code() != ErrorCode.VERSION_MISMATCH || attempt == ATTEMPTS_MAX) {
+                    throw refused;
+                }
+            }
+        }
+    }
+
+    private Map<String, Library> read(Rpc reader) throws IOException, InterruptedException {
+        Map<String, Library> known = received;
+        DataInputStream answer = reader.ask(READ, out -> out.writeUTF(digest(known)));
+        Map<String, Library> current = answer.readBoolean() ? decode(answer) : known;
+        received = current;
+        return current;
+    }
+
+    private void pull() throws IOException, InterruptedException {
+        lock.lockInterruptibly();
+        try {
+            if (node.records().get(MERGED) == null) {
+                changeInFirstGroup(this::askOnce, this::mergeInto);
+                StateSync.await(node.records().put(MERGED, Bytes.utf8("1"), Records.ANY_VERSION));
+            }
+            received = libraries.all();
+            Map<String, Library> first = read(this::askOnce);
+            if (!digest(first).equals(digest(libraries.all()))) {
+                StateSync.await(libraries.store(all -> {
+                    all.clear();
+                    all.putAll(first);
+                }));
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void mergeInto(Map<String, Library> all) {
+        for (Library own : libraries.all().values()) {
+            Library other = all.putIfAbsent(own.name(), own);
+            if (other != null && !other.hasCodeOf(own)) {
+                throw Script.error("the library '" + own.name()
+                        + "' has other code in group 1; delete or replace it in one group");
+            }
+        }
+    }
+
+    private Body answerRead(DataInputStream in) throws IOException, InterruptedException {
+        node.featureLevel().use(FeatureLevel.SHARED_STATE, true);
+        Map<String, Library> all = libraries.all();
+        if (digest(all).equals(in.readUTF())) {
+            return out -> out.writeBoolean(false);
+        }
+        sync.rpc().confirm();
+        return out -> {
+            out.writeBoolean(true);
+            Wire.write(out, Libraries.checked(all));
+        };
+    }
+
+    private Body answerReplace(DataInputStream in) throws IOException, InterruptedException {
+        String expected = in.readUTF();
+        Map<String, Library> next = decode(in);
+        StateSync.await(libraries.store(all -> {
+            if (!digest(all).equals(expected)) {
+                throw new SynapException(ErrorCode.VERSION_MISMATCH, "other clients are changing the libraries");
+            }
+            all.clear();
+            all.putAll(next);
+        }));
+        return Body.NONE;
+    }
+
+    private static Map<String, Library> decode(DataInputStream in) throws IOException {
+        return Libraries.decode(ByteBuffer.wrap(Wire.bytes(in)));
+    }
+
+    private static String digest(Map<String, Library> sorted) {
+        String digests =
+                sorted.values().stream().map(each -> each.script().digest()).collect(Collectors.joining());
+        return Script.sha1(StandardCharsets.US_ASCII.encode(digests));
+    }
+}

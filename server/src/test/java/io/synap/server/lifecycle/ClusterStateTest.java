@@ -1,0 +1,196 @@
+package io.synap.server.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.Eventually;
+import io.synap.server.config.ConfigSource;
+import io.synap.server.node.FeatureLevel;
+import io.synap.server.node.Role;
+import io.synap.server.process.RespClient;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Settings and tokens hold on all members and spares, after a leader change and after a restart. */
+@Timeout(180)
+@Tag("slow")
+class ClusterStateTest {
+    private static final String EVENTS = "notify-keyspace-events";
+    private static final String POLICY = "maxmemory-policy";
+    private static final int VOTERS = 3;
+
+    @TempDir
+    Path folder;
+
+    private final List<String> nodes = new ArrayList<>();
+    private final List<ProgramServer> members = new ArrayList<>();
+    private final JsonClient http = new JsonClient();
+
+    @AfterEach
+    void stop() {
+        members.forEach(ProgramServer::close);
+        http.close();
+    }
+
+    @Test
+    void whatIsSetThroughOneMemberHoldsOnAll() throws Exception {
+        for (int i = 0; i <= VOTERS; i++) {
+            try (ServerSocket free = new ServerSocket(0)) {
+                nodes.add("n" + i + "@127.0.0.1:" + free.getLocalPort());
+            }
+        }
+        startNext();
+        startNext();
+        startNext();
+        Eventually.until(() -> members.stream().allMatch(each -> level(each).allows(FeatureLevel.MAX)));
+        members.removeLast().close();
+        ProgramServer follower = members.get(1 - members.indexOf(leader()));
+        aChangeWaitsForTheFeatureLevel(follower);
+        onlyReplicatedSettingsReachTheLeader(follower);
+        aReloadCommitsOnlyEditedValues(follower);
+        aTransactionCommitsItsChangeAfterwards();
+        aSpareTakesChanges();
+        tokensAndSettingsSurviveALeaderChangeAndARestart();
+    }
+
+    private void aChangeWaitsForTheFeatureLevel(ProgramServer follower) throws IOException {
+        // The missing member holds the level back.
+        level(leader()).raise(3);
+        Eventually.until(() -> members.stream().allMatch(each -> level(each).get() == 3));
+        assertThat(follower.redis("CONFIG", "SET", "timeout", "700")).isEqualTo("OK");
+        assertSetting(follower, "timeout", "700");
+        assertSetting(leader(), "timeout", "0");
+        startNext();
+        awaitOnAll("timeout", "700");
+    }
+
+    private void onlyReplicatedSettingsReachTheLeader(ProgramServer follower) {
+        assertThat(follower.redis("CONFIG", "SET", EVENTS, "KEA", "slowlog-max-len", "7"))
+                .isEqualTo("OK");
+        assertSetting(follower, EVENTS, "AKE");
+        assertSetting(leader(), EVENTS, "AKE");
+        assertSetting(follower, "slowlog-max-len", "7");
+        assertSetting(leader(), "slowlog-max-len", "128");
+
+        follower.ask("PUT /api/v1/config/memory.policy {\"value\":\"allkeys-lru\"}");
+        assertThat(follower.ask("PUT /api/v1/config/memory.policy {\"value\":\"none\"}")
+                        .toString())
+                .contains("INVALID_ARGUMENT");
+        assertSetting(leader(), POLICY, "allkeys-lru");
+    }
+
+    private void aReloadCommitsOnlyEditedValues(ProgramServer follower) throws IOException {
+        Files.writeString(file(members.indexOf(follower)), "memory:\n  policy: volatile-ttl\n");
+        follower.server().reload();
+        assertSetting(follower, EVENTS, "AKE");
+        assertSetting(follower, "slowlog-max-len", "128");
+        assertSetting(leader(), POLICY, "volatile-ttl");
+
+        follower.ask("PUT /api/v1/config/memory.policy {\"value\":\"\"}");
+        assertSetting(leader(), POLICY, "noeviction");
+        assertSetting(follower, POLICY, "volatile-ttl");
+    }
+
+    private void aTransactionCommitsItsChangeAfterwards() throws IOException {
+        try (RespClient client = new RespClient(leader().respPort())) {
+            client.call("MULTI");
+            client.call("CONFIG", "SET", "timeout", "800");
+            client.call("CONFIG", "GET", "timeout");
+            assertThat(client.call("EXEC")).isEqualTo(List.of("OK", List.of("timeout", "800")));
+        }
+        awaitOnAll("timeout", "800");
+    }
+
+    private void aSpareTakesChanges() throws IOException {
+        startNext();
+        awaitOnAll(EVENTS, "AKE");
+        assertThat(members.getLast().redis("CONFIG", "SET", "timeout", "900")).isEqualTo("OK");
+        awaitOnAll("timeout", "900");
+    }
+
+    private void tokensAndSettingsSurviveALeaderChangeAndARestart() throws Exception {
+        ProgramServer former = leader();
+        String login = "{\"username\":\"root\",\"password\":\"a-long-password\"";
+        former.ask("POST /auth/users " + login + ",\"roles\":[\"admin\"]}");
+        String token =
+                former.ask("POST /auth/login " + login + "}").path("token").asText();
+        for (ProgramServer each : members) {
+            Eventually.holds(
+                    () -> http.ask(each.server(), token, "GET /api/v1/config").has("settings"));
+        }
+        var _ = http.ask(
+                former.server(), token, "POST /api/v1/cluster/drain {\"node\":\"n" + members.indexOf(former) + "\"}");
+        Eventually.until(() -> !leads(former));
+        assertAcceptsAndNotifies(leader(), token);
+
+        members.reversed().forEach(ProgramServer::close);
+        // Alone, it has only its own folder.
+        ProgramServer restarted = start(members.indexOf(former) == 0 ? 1 : 0);
+        members.add(restarted);
+        assertAcceptsAndNotifies(restarted, token);
+    }
+
+    private void assertAcceptsAndNotifies(ProgramServer member, String token) throws Exception {
+        assertThat(http.ask(member.server(), token, "GET /api/v1/config").toString())
+                .contains("\"value\":\"KEA\",\"source\":\"cluster\"");
+    }
+
+    private void startNext() throws IOException {
+        members.add(start(members.size()));
+    }
+
+    private ProgramServer start(int number) throws IOException {
+        Path data = folder.resolve("n" + number);
+        boolean spare = number == VOTERS;
+        ConfigSource source = new ConfigSource(
+                Files.writeString(file(number), ""),
+                Map.of(),
+                List.of(
+                        "persistence.dir=" + data,
+                        "persistence.segment_bytes=4mb",
+                        "http.port=0",
+                        "resp.port=0",
+                        "replication.port=0",
+                        "cluster.enabled=true",
+                        "cluster.node=n" + number,
+                        "cluster.spare=" + spare,
+                        "cluster.nodes=" + (spare ? nodes : nodes.subList(0, VOTERS))));
+        return new ProgramServer(_ -> SynapServer.start(source.load()), data);
+    }
+
+    private Path file(int number) {
+        return folder.resolve("n" + number + ".yml");
+    }
+
+    private ProgramServer leader() {
+        Eventually.until(() -> members.stream().anyMatch(ClusterStateTest::leads));
+        return members.stream().filter(ClusterStateTest::leads).findFirst().orElseThrow();
+    }
+
+    private static FeatureLevel level(ProgramServer member) {
+        return TestServer.node(member.server()).featureLevel();
+    }
+
+    private static boolean leads(ProgramServer member) {
+        return TestServer.node(member.server()).role() == Role.PRIMARY;
+    }
+
+    private static void assertSetting(ProgramServer member, String name, String value) {
+        assertThat(member.redis("CONFIG", "GET", name)).isEqualTo(List.of(name, value));
+    }
+
+    private void awaitOnAll(String name, String value) {
+        for (ProgramServer each : members) {
+            Eventually.untilAskingRarely(() -> List.of(name, value).equals(each.redis("CONFIG", "GET", name)));
+        }
+    }
+}

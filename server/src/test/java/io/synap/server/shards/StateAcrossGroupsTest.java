@@ -1,0 +1,91 @@
+package io.synap.server.shards;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.Eventually;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Function libraries, settings and the token secret are the same in all shard groups. */
+@Timeout(120)
+@Tag("slow")
+class StateAcrossGroupsTest {
+    @TempDir
+    Path folder;
+
+    @Test
+    void whatIsSetInOneGroupHoldsInAll() throws Exception {
+        try (TwoGroups groups = new TwoGroups(folder)) {
+            load(groups, 1, "clash", "first");
+            load(groups, 2, "clash", "second");
+            load(groups, 2, "own", "kept");
+            groups.join();
+
+            assertThat(groups.call(2, "CONFIG", "SET", "timeout", "700")).isEqualTo("OK");
+            assertThat(groups.call(1, "CONFIG", "GET", "timeout")).isEqualTo(List.of("timeout", "700"));
+            assertThat(groups.call(1, "CONFIG", "SET", "timeout", "800")).isEqualTo("OK");
+            assertThat(groups.call(2, "CONFIG", "GET", "timeout")).isEqualTo(List.of("timeout", "800"));
+
+            conflictingLibrariesStayUntilTheyAreResolved(groups);
+            clientsMaySendAChangeToEveryLeader(groups);
+            aGroupCatchesUpAndKeepsItsCopy(groups);
+        }
+    }
+
+    private static void conflictingLibrariesStayUntilTheyAreResolved(TwoGroups groups) {
+        load(groups, 1, "other", "x");
+        assertThat(groups.call(1, "FCALL", "clash", "0")).isEqualTo("first");
+        assertThat(groups.call(2, "FCALL", "clash", "0")).isEqualTo("second");
+        assertThat(groups.call(2, "FUNCTION", "DELETE", "clash")).isEqualTo("OK");
+        assertThat(groups.call(1, "FCALL", "own", "0")).isEqualTo("kept");
+        assertThat(groups.call(2, "FCALL", "clash", "0")).isEqualTo("first");
+    }
+
+    private static void clientsMaySendAChangeToEveryLeader(TwoGroups groups) {
+        for (int group = 1; group <= 2; group++) {
+            int other = 3 - group;
+            load(groups, group, "cart", "one");
+            assertThat(groups.call(other, "FCALL", "cart", "0")).isEqualTo("one");
+            load(groups, other, "cart", "one");
+            assertThat(groups.call(other, "FUNCTION", "LOAD", library("cart", "two")))
+                    .asString()
+                    .contains("already exists");
+            assertThat(groups.call(group, "FUNCTION", "DELETE", "cart")).isEqualTo("OK");
+            assertThat(groups.call(other, "FCALL", "cart", "0")).asString().contains("Function not found");
+            assertThat(groups.call(other, "FUNCTION", "DELETE", "cart")).isEqualTo("OK");
+        }
+        load(groups, 2, "large", "x".repeat(1_000_000));
+        load(groups, 2, "larger", "x".repeat(1_040_000));
+        assertThat(groups.call(2, "FUNCTION", "LOAD", library("excess", "x".repeat(100_000))))
+                .asString()
+                .contains("all libraries together");
+    }
+
+    private void aGroupCatchesUpAndKeepsItsCopy(TwoGroups groups) throws Exception {
+        groups.stop(2);
+        assertThat(groups.call(1, "FUNCTION", "FLUSH")).isEqualTo("OK");
+        load(groups, 1, "late", "here");
+        groups.start(2);
+        groups.awaitLeader(2);
+        Eventually.untilAskingRarely(() -> "here".equals(groups.call(2, "FCALL", "late", "0")));
+        Eventually.holds(
+                () -> Files.mismatch(folder.resolve("group1/token_secret"), folder.resolve("group2/token_secret")) < 0);
+        groups.stop(1);
+        assertThat(groups.call(2, "FCALL", "own", "0")).asString().contains("Function not found");
+        assertThat(groups.call(2, "CONFIG", "GET", "timeout")).isEqualTo(List.of("timeout", "800"));
+    }
+
+    private static void load(TwoGroups groups, int group, String name, String result) {
+        assertThat(groups.call(group, "FUNCTION", "LOAD", library(name, result)))
+                .isEqualTo(name);
+    }
+
+    private static String library(String name, String result) {
+        return "#!lua name=%s\nredis.register_function('%s', function() return '%s' end)".formatted(name, name, result);
+    }
+}
