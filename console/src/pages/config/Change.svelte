@@ -33,6 +33,7 @@
   />
   <p class="muted">
     The change applies to this server only, until it stops or reloads its file. To keep the value, write it into the
-    file.
+    file. In a cluster, the eviction policy, keyspace notifications and the Redis idle timeout change durably on all
+    members.
   </p>
 </Action>
