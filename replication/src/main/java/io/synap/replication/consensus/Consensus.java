@@ -110,6 +110,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
             Function<@Nullable Place, Standing> standing)
             throws IOException {
         Path directory = data.directory();
+        Fence.ensureOpen(data.files(), directory);
         RaftGroupId id = idOf(data.files(), directory);
         Place place = placeOf(data, id, keepsData, group, name);
         // Others join when they have a copy of what lies before the first entry.
@@ -119,7 +120,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         ensureFree(host, self.port());
         Reception reception = new Reception(office);
         AgreedState state = new AgreedState(group, log, data.files(), directory, replayer, reception, standing);
-        RaftServer.Builder builder = builder(group, self, host, directory, state)
+        RaftServer.Builder builder = builder(group, self, host, directory, state, new TermGuard(log::depose))
                 .setOption(id == null ? StartupOption.FORMAT : StartupOption.RECOVER);
         long last = -1;
         if (id != null) {
@@ -168,8 +169,9 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
     }
 
     private static RaftServer.Builder builder(
-            Group group, Member self, String host, Path directory, AgreedState state) {
+            Group group, Member self, String host, Path directory, AgreedState state, TermGuard guard) {
         Parameters parameters = group.parameters();
+        parameters.put(EntryTransport.GUARD, guard, TermGuard.class);
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters, (services, _) -> services.intercept(new Replies(state)));
         return RaftServer.newBuilder()
@@ -276,6 +278,17 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         data.files().syncDirectory(folder(directory, id).resolve(CURRENT));
     }
 
+    /** The voters that a directory has last applied. */
+    static List<Member> storedMembers(Path directory, RaftGroupId id) throws IOException {
+        Path file = folder(directory, id).resolve(MEMBERS);
+        if (!Files.exists(file)) {
+            return List.of();
+        }
+        RaftConfigurationProto stored =
+                LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry();
+        return Group.members(ProtoUtils.toRaftPeers(stored.getPeersList()));
+    }
+
     /** Where a directory has the entries and votes of its cluster. */
     static Path folder(Path directory, RaftGroupId id) {
         return directory.resolve(Place.FOLDER).resolve(id.getUuid().toString());
@@ -295,7 +308,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         }
     }
 
-    private static RaftProperties properties(Path directory, String host, Member own) {
+    static RaftProperties properties(Path directory, String host, Member own) {
         RaftProperties properties = new RaftProperties();
         RaftConfigKeys.Rpc.setType(properties, new EntryTransport());
         GrpcConfigKeys.Server.setHost(properties, host);

@@ -12,10 +12,10 @@ import io.synap.server.cluster.Membership;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.config.TlsConfig;
 import io.synap.server.node.FeatureLevel;
 import io.synap.server.node.Node;
 import io.synap.server.replica.Replication;
+import io.synap.server.shards.GroupOffice;
 import io.synap.server.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -84,7 +84,7 @@ public final class ClusterWiring {
             throw new ConfigException(
                     List.of("cluster.nodes: two members have the same name or address; give each its own"));
         }
-        return new Group(members, config.tls().replication() ? tls(config.tls()) : null);
+        return new Group(members, config.tls().ofMembers());
     }
 
     /** Returns what ends the membership. */
@@ -113,7 +113,15 @@ public final class ClusterWiring {
             copy.start();
             // It copies the data of a member that has a leader.
             telemetry.add(families -> ClusterMetrics.leaderKnown(families, copies.isConnected()));
-            return copy;
+            GroupOffice rpc = GroupOffice.ofSpare(
+                    storage.node(),
+                    group,
+                    Objects.requireNonNull(storage.source()).log());
+            features.shareState(rpc.questions());
+            return () -> {
+                copy.close();
+                rpc.close();
+            };
         }
         Membership membership = new Membership(new Membership.Parts(
                 config.cluster(),
@@ -150,6 +158,7 @@ public final class ClusterWiring {
         Map<String, String> present = new TreeMap<>(limits);
         // It can change while the server runs, and its default is a percentage.
         present.put("memory.max", (node.budget().maxBytes() >> 20) + Setup.MEGABYTES);
+        present.put("memory.policy", node.budget().policy().toString());
         return new Setup(
                 Version.current(), FeatureLevel.MAX, node.featureLevel().get(), present);
     }
@@ -163,12 +172,5 @@ public final class ClusterWiring {
         byte[] known = String.join(",", config.cluster().nodes()).getBytes(StandardCharsets.UTF_8);
         return new SplittableRandom(
                 ByteBuffer.wrap(secret.proof("hash seed", known, new byte[0])).getLong());
-    }
-
-    private static Group.Tls tls(TlsConfig files) {
-        return new Group.Tls(
-                files.key().toFile(),
-                files.certificate().toFile(),
-                files.primaryCa().toFile());
     }
 }

@@ -14,6 +14,8 @@ import io.synap.server.completion.Requester;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.node.Expiry;
+import io.synap.server.node.Leadership;
+import io.synap.server.node.Role;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -122,6 +124,16 @@ final class Operations {
         }
     }
 
+    /** The message about a backup. A member without a leader does not learn which of its last entries are committed. */
+    String describe(BackupReport report) {
+        Leadership cluster = storage.node().leadership();
+        return cluster == null || storage.node().role() == Role.PRIMARY || cluster.isHeard()
+                ? report.describe()
+                : report.describe() + "\n" + BackupReport.WARNING
+                        + "this member hears no leader, so acknowledged writes may be missing; stop it, and back up"
+                        + " its folder";
+    }
+
     /** An interrupted backup does not count: the next one with its name replaces it. */
     private static void ensureAbsent(Path target) {
         if (Files.exists(target) && !Files.exists(target.resolve(DataDirectory.UNFINISHED))) {
@@ -146,9 +158,9 @@ final class Operations {
     }
 
     /** @throws SynapException INVALID_ARGUMENT if the setting cannot get this value */
-    void changeSetting(String name, String value) {
+    CompletionStage<Void> changeSetting(String name, String value) {
         try {
-            live.change(Map.of(name, value));
+            return live.commit(Map.of(name, value));
         } catch (ConfigException wrong) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, String.join("; ", wrong.problems()));
         }
