@@ -152,6 +152,7 @@ final class RatisContractTest {
     @Test
     void aRepeatedEntryIsNotConfirmedWhileTheOneThatItReplacesIsOnDisk() throws Exception {
         member.ratis.appendEntries(member.append(LEADER, 1, FIRST, ENTRY));
+        member.ratis.appendEntries(member.append(RIVAL, 2, FIRST));
         member.disk = new CompletableFuture<>();
         AppendEntriesRequestProto replacing = member.append(RIVAL, 2, FIRST, ENTRY);
         var _ = member.guarded.appendEntriesAsync(replacing);

@@ -10,6 +10,7 @@ import io.synap.replication.consensus.RaftLogTail;
 import io.synap.replication.copy.HashSeed;
 import io.synap.replication.files.DiskFiles;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.logging.Logging;
 import io.synap.server.node.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -48,6 +49,7 @@ final class RecoverCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        Logging.quiet();
         SynapConfig config = options.load();
         Path folder = config.persistence().dir().toAbsolutePath().normalize();
         if (!DataFolders.hasData(folder)) {

@@ -72,6 +72,11 @@ public final class Logging {
         setLevels(context(), config);
     }
 
+    /** Logs only warnings and errors, for a command that prints its own result. */
+    public static void quiet() {
+        context().getLogger("io.synap").setLevel(Level.WARN);
+    }
+
     /** Counts the lines since the start of the process. */
     public static LineCounts counts() {
         return COUNTS;

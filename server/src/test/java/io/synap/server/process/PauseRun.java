@@ -82,8 +82,9 @@ final class PauseRun {
         events.create(members, leader);
         jobs.create(members, leader);
         try {
+            long term = pauses.leaders().lastKey();
             hold();
-            int next = elect();
+            int next = elect(term);
             LOG.info(
                     "{}: n{} led, n{} is held, {}",
                     schedule,
@@ -176,13 +177,14 @@ final class PauseRun {
     }
 
     /** Returns the leader of a later term, once it has acknowledged a write. */
-    private int elect() throws Exception {
-        long term = pauses.leaders().lastKey();
+    private int elect(long term) throws Exception {
         if (schedule.lateTimer()) {
             pauses.arm(PausePoint.QUORUM_CHECK, leader);
         }
-        pauses.isolate(leader);
-        int next = awaitWrite(ELECTION, term, leader);
+        // At this point the held member has won an election already.
+        int isolated = point == PausePoint.SERVE ? pauses.heldMember(point) : leader;
+        pauses.isolate(isolated);
+        int next = awaitWrite(ELECTION, term, isolated);
         if (next != NOBODY) {
             return next;
         }
