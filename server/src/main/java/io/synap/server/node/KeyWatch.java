@@ -29,6 +29,7 @@ public final class KeyWatch implements KeyChanges.Observer, AutoCloseable {
     private final KeyChanges changes;
     private final Map<Name, State> states = new ConcurrentHashMap<>(2);
     private long shards;
+    private int slot = -1;
     private volatile boolean broken;
 
     public KeyWatch(Node node) {
@@ -39,6 +40,11 @@ public final class KeyWatch implements KeyChanges.Observer, AutoCloseable {
     /** The shards of the names; bit i is shard i. */
     public long shards() {
         return shards;
+    }
+
+    /** The slot of one of the names; -1 if there is none. */
+    public int slot() {
+        return slot;
     }
 
     /** The number of names. */
@@ -65,7 +71,8 @@ public final class KeyWatch implements KeyChanges.Observer, AutoCloseable {
         try {
             states.put(name, state(shard, key, length, access.now()));
             changes.watched.add(shard.index(), name.bytes, this);
-            shards |= 1L << Slots.shardOf(key, length);
+            slot = Slots.slotOf(key, length);
+            shards |= 1L << Slots.shardOfSlot(slot);
         } finally {
             access.close();
         }

@@ -158,7 +158,7 @@ final class Transaction {
     void execute(Call call, @Nullable KeyWatch watch) {
         Access access = call.access();
         long named = shards | (watch == null ? 0 : watch.shards());
-        access.ensureServed(named, firstSlot);
+        access.ensureServed(named, firstSlot < 0 && watch != null ? watch.slot() : firstSlot);
         if (writes) {
             access.ensureServing();
         }

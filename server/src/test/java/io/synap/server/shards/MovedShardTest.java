@@ -310,6 +310,18 @@ class MovedShardTest {
     }
 
     @Test
+    void transactionIsRedirectedWithTheSlotOfItsWatchedKey() throws IOException {
+        try (RespClient client = groups.connect(1)) {
+            client.call("WATCH", "{blocked}");
+            client.call("MULTI");
+            groups.move("{blocked}", 2);
+            assertThat(client.call("EXEC")).asString().contains(moved("{blocked}", 2));
+        } finally {
+            groups.move("{blocked}", 1);
+        }
+    }
+
+    @Test
     void topicWhosePartitionsAreInSeveralShardsKeepsThem() {
         String create = "{\"command\":\"topic.create\",\"payload\":{\"topic\":\"%s\",\"partitions\":2}}";
         assertThat(groups.post(1, "/command", create.formatted("spread"))).contains("\"success\":true");
