@@ -119,6 +119,9 @@ public final class Membership implements AutoCloseable {
         Member own = parts.group().member(self);
         leadership.add(
                 new Leadership.Server(self, own.host(), parts.clientPorts().get(), leadership.pass()));
+        if (!Place.isMember(source().directory())) {
+            others.bootstrap();
+        }
         groups.start();
         log.onDeposed(reason -> change(() -> resign(reason)));
         consensus = Consensus.start(

@@ -10,6 +10,7 @@ import io.synap.replication.consensus.Standing;
 import io.synap.server.node.FeatureLevel;
 import io.synap.server.node.Leadership;
 import io.synap.server.node.Node;
+import io.synap.server.node.Role;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -38,6 +39,9 @@ final class OtherMembers implements AutoCloseable {
 
     private static final int ROUNDS_PER_COMPARISON = 40;
 
+    /** Spares report only to the leader, and find the next one within this time. */
+    private static final long SPARES_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private static final long STARTING_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
     private static final long AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -48,12 +52,29 @@ final class OtherMembers implements AutoCloseable {
     private final CountDownLatch closing = new CountDownLatch(1);
     /** The last that were logged. */
     private volatile List<String> differences = List.of();
+    /** The feature level with which this member has bootstrapped the cluster; 0 if the cluster existed at its start. */
+    private volatile int bootstrapLevel;
+
+    private volatile long electedNanos;
 
     OtherMembers(Group group, Node node, MemberSetups setups) {
         this.group = group;
         this.node = node;
         this.setups = setups;
         this.leadership = Objects.requireNonNull(node.leadership());
+    }
+
+    /** Called before the start, if the folder of this member belongs to no cluster yet. */
+    void bootstrap() {
+        bootstrapLevel = node.featureLevel().get();
+    }
+
+    private boolean isBootstrapping() {
+        return node.featureLevel().get() == bootstrapLevel && !setups.isAnyBelow(FeatureLevel.MAX);
+    }
+
+    private boolean knowsAllSpares() {
+        return node.role() == Role.PRIMARY && (isBootstrapping() || System.nanoTime() - electedNanos > SPARES_NANOS);
     }
 
     void start() {
@@ -97,7 +118,9 @@ final class OtherMembers implements AutoCloseable {
                 Leadership.Server leader = leadership.leader();
                 try {
                     if (leadership.isLeader(leadership.self())) {
-                        raiseLevel(commonLevel());
+                        if (knowsAllSpares()) {
+                            raiseLevel(commonLevel());
+                        }
                     } else if (leader != null && round == 0) {
                         compare(ask(leader.name()).setup(), leader.name());
                     }
@@ -136,6 +159,7 @@ final class OtherMembers implements AutoCloseable {
      * @throws IOException if it does not know the time of the cluster, and the others do not answer
      */
     synchronized void lead() throws IOException {
+        electedNanos = System.nanoTime();
         FirstTime.learn(node.time(), group.others(leadership.self()), this::askTime);
         node.time().lead(node.engine().time());
     }
@@ -171,12 +195,12 @@ final class OtherMembers implements AutoCloseable {
     }
 
     /**
-     * The feature level that this member can use from its first command as the leader. It waits for members that are starting, so a
-     * cluster of one version refuses nothing. A failover during an upgrade does not wait.
+     * The feature level that this member can use from its first command as the leader. It rises only at the bootstrap, which waits for
+     * members that are starting, so that a cluster of one version refuses nothing.
      */
     int levelAtElection() {
         long deadline = System.nanoTime() + STARTING_NANOS_MAX;
-        while (!setups.isAnyBelow(FeatureLevel.MAX) && System.nanoTime() - deadline < 0 && closing.getCount() > 0) {
+        while (isBootstrapping() && System.nanoTime() - deadline < 0 && closing.getCount() > 0) {
             try {
                 return commonLevel();
             } catch (IOException notYet) {
