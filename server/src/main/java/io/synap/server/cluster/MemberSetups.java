@@ -67,18 +67,14 @@ final class MemberSetups {
         return responses;
     }
 
-    /** Called only at an election, so that the removal of a larger member does not make a leader evict. */
-    void forgetRemoved() {
-        known.keySet().retainAll(otherNames());
-    }
-
     /** Whether a member is known not to understand this feature level. */
     boolean isAnyBelow(int level) {
         return known.values().stream().anyMatch(each -> each.levelMax() < level);
     }
 
-    /** Whether data of this size can have been admitted by a member with more memory than this one. */
+    /** Whether data of this size can have been admitted by a current member with more memory than this one. */
     boolean isFromLargerMember(long usedBytes) {
+        known.keySet().retainAll(otherNames());
         long limit = own().memoryBytesMax();
         return known.values().stream().anyMatch(each -> Setup.isMoreMemory(each.memoryBytesMax(), limit))
                 || (!known.keySet().containsAll(otherNames()) && Setup.isMoreMemory(usedBytes, limit));

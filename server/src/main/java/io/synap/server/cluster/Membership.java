@@ -315,7 +315,6 @@ public final class Membership implements AutoCloseable {
             // Others can only join when something was agreed on.
             var _ = log.proof();
             node.follows(null);
-            setups.forgetRemoved();
             node.budget().suspendEviction(isTooSmall());
             if (node.budget().isEvictionSuspended()) {
                 LOG.warn("the data exceeds the memory.max of this server, so it refuses writes that need memory until a"

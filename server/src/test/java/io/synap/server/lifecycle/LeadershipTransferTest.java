@@ -228,4 +228,24 @@ class LeadershipTransferTest {
         start("spare");
         Eventually.untilAskingRarely(() -> member("spare").server().storage().operations() >= committed);
     }
+
+    @Test
+    @Order(7)
+    void evictionResumesWhenTheLargerMemberIsRemoved() throws Exception {
+        String large = followersOf(awaitLeader()).getLast();
+        for (String name : VOTERS) {
+            call(name, "CONFIG SET maxmemory " + (name.equals(large) ? "64mb" : "16mb"));
+        }
+        assertThat(post("drain", "{'to':'" + large + "'}")).startsWith("200");
+        for (int i = 0; i < 20; i++) {
+            call(awaitLeader(), "SETRANGE large:" + i + " 1000000 x");
+        }
+        Objects.requireNonNull(MEMBERS.remove(large)).close();
+        String small = awaitLeader();
+        assertThat(call(small, "SET another key")).contains("OOM");
+
+        assertThat(post("remove", "{'node':'" + large + "'}")).startsWith("200");
+        Eventually.untilAskingRarely(() -> !node(small).budget().isEvictionSuspended());
+        Eventually.holds(() -> call(small, "SET another key").equals("OK"));
+    }
 }
