@@ -5,6 +5,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.config.LiveSettings;
+import io.synap.server.config.TimedValue;
 import io.synap.server.node.FeatureLevel;
 import io.synap.server.node.Groups;
 import io.synap.server.node.Leadership;
@@ -16,6 +17,7 @@ import io.synap.server.shards.StateSync;
 import io.synap.server.shards.Wire;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
@@ -28,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The replicated settings of a cluster, stored in one record. Thread-safe. Any member sends its changes to the leader of group 1, and each
- * member applies the record of its own group.
+ * member applies the record of its own group. A direct change always wins; a pending one only against an earlier value.
  */
 public final class ClusterSettings {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterSettings.class);
@@ -40,8 +42,6 @@ public final class ClusterSettings {
 
     private final Node node;
     private final LiveSettings live;
-    /** Orders the changes that this member sends. */
-    private final ReentrantLock sending = new ReentrantLock();
     /** Orders the writes of the record. */
     private final ReentrantLock writing = new ReentrantLock();
 
@@ -50,8 +50,9 @@ public final class ClusterSettings {
         this.node = node;
         this.live = live;
         if (node.leadership() != null) {
+            live.timeBy(node.time().wall());
             node.records().onChange(this::recordChanged);
-            apply(Map.of());
+            recordChanged(RECORD);
         }
     }
 
@@ -61,15 +62,21 @@ public final class ClusterSettings {
         sync.rpc().on(WRITE, in -> answerWrite(sync, in));
         sync.onPull(RECORD, () -> pull(sync));
         sync.repeat("pending settings", () -> {
-            if (sync.isEnabled() && !live.pending().isEmpty() && !send(sync, Map.of())) {
+            Map<String, TimedValue> pending = live.pending();
+            if (sync.isEnabled() && !pending.isEmpty() && !send(sync, pending, false, System.nanoTime())) {
                 throw new SynapException(ErrorCode.FEATURE_NOT_READY);
             }
         });
-        live.replicateBy(changes -> sync.rpc().start(_ -> commit(sync, changes)));
+        live.replicateBy(changes -> {
+            long beginNanos = System.nanoTime();
+            return sync.rpc().start(_ -> commit(sync, changes, beginNanos));
+        });
     }
 
-    private boolean commit(StateSync sync, Map<String, String> changes) throws InterruptedException {
-        boolean committed = (sync.isFirstGroup() || sync.isEnabled()) && send(sync, changes);
+    private boolean commit(StateSync sync, Map<String, String> changes, long beginNanos)
+            throws IOException, InterruptedException {
+        boolean committed =
+                (sync.isFirstGroup() || sync.isEnabled()) && send(sync, live.timed(changes), true, beginNanos);
         if (!committed) {
             LOG.warn(
                     "{} holds only on this member until the cluster has feature level {}",
@@ -79,26 +86,25 @@ public final class ClusterSettings {
         return committed;
     }
 
-    /** Commits the pending changes and these. Returns false if group 1 lacks the feature level. */
-    private boolean send(StateSync sync, Map<String, String> changes) throws InterruptedException {
-        sending.lockInterruptibly();
+    /** Commits changes, within a deadline that includes their time in the job queue. Returns false if group 1 lacks the feature level. */
+    private boolean send(StateSync sync, Map<String, TimedValue> changes, boolean direct, long beginNanos)
+            throws IOException, InterruptedException {
+        long millis = Leadership.WAIT_MILLIS_MAX - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
         try {
-            Map<String, String> pending = live.pending();
-            Map<String, String> all = new TreeMap<>(pending);
-            all.putAll(changes);
-            var _ = sync.askFirst(WRITE, out -> Wire.write(out, all));
+            Map<String, TimedValue> committed = read(sync.rpc().insist(() -> Groups.FIRST, millis, WRITE, out -> {
+                out.writeBoolean(direct);
+                write(out, changes);
+            }));
             sync.notifyGroups(RECORD);
             // A follower applies the commit a moment later, and its client must read its own write.
-            await(Leadership.AGE_MILLIS_MAX, () -> stored().equals(storedWith(all)));
-            apply(pending);
+            await(Leadership.AGE_MILLIS_MAX, () -> stored().equals(storedWith(committed, false)));
+            recordChanged(RECORD);
             return true;
         } catch (SynapException refused) {
             if (refused.code() == ErrorCode.FEATURE_NOT_READY || refused.code() == ErrorCode.NOT_SUPPORTED) {
                 return false;
             }
             throw refused;
-        } finally {
-            sending.unlock();
         }
     }
 
@@ -107,8 +113,10 @@ public final class ClusterSettings {
         node.featureLevel().use(FeatureLevel.SHARED_STATE, true);
         writing.lockInterruptibly();
         try {
-            store(storedWith(Wire.texts(in)));
-            return Body.NONE;
+            boolean direct = in.readBoolean();
+            Map<String, TimedValue> values = storedWith(read(in), direct);
+            store(values);
+            return out -> write(out, values);
         } catch (SynapException refused) {
             if (node.role() != Role.PRIMARY) {
                 // The sender repeats the RPC at the next leader.
@@ -121,18 +129,18 @@ public final class ClusterSettings {
     }
 
     private Body answerRead(StateSync sync, DataInputStream in) throws IOException, InterruptedException {
-        Map<String, String> values = stored();
-        if (!values.equals(Wire.texts(in))) {
+        Map<String, TimedValue> values = stored();
+        if (!values.equals(read(in))) {
             sync.rpc().confirm();
         }
-        return out -> Wire.write(out, values);
+        return out -> write(out, values);
     }
 
     private void pull(StateSync sync) throws IOException, InterruptedException {
         writing.lockInterruptibly();
         try {
-            Map<String, String> own = stored();
-            Map<String, String> first = Wire.texts(sync.rpc().ask(Groups.FIRST, READ, out -> Wire.write(out, own)));
+            Map<String, TimedValue> own = stored();
+            Map<String, TimedValue> first = read(sync.rpc().ask(Groups.FIRST, READ, out -> write(out, own)));
             if (!first.equals(own)) {
                 store(first);
             }
@@ -141,40 +149,53 @@ public final class ClusterSettings {
         }
     }
 
-    private void store(Map<String, String> values) throws IOException, InterruptedException {
-        Bytes encoded = Bytes.of(Wire.bytes(out -> Wire.write(out, values)));
+    private void store(Map<String, TimedValue> values) throws IOException, InterruptedException {
+        Bytes encoded = Bytes.of(Wire.bytes(out -> write(out, values)));
         StateSync.await(node.records().put(RECORD, encoded, Records.ANY_VERSION));
         LOG.info("the replicated settings are {}", values);
     }
 
     private synchronized void recordChanged(String name) {
         if (name.equals(RECORD)) {
-            apply(Map.of());
+            live.committed(stored());
         }
         notifyAll();
     }
 
-    private synchronized void apply(Map<String, String> settled) {
-        live.committed(stored(), settled);
-    }
-
-    private Map<String, String> storedWith(Map<String, String> changes) {
-        Map<String, String> values = new TreeMap<>(stored());
-        values.putAll(changes);
-        values.values().removeIf(String::isEmpty);
+    private Map<String, TimedValue> storedWith(Map<String, TimedValue> changes, boolean direct) {
+        Map<String, TimedValue> values = new TreeMap<>(stored());
+        changes.forEach((path, change) ->
+                values.merge(path, change, (old, next) -> direct || next.isAfter(old) ? next.replacing(old) : old));
         return values;
     }
 
-    private Map<String, String> stored() {
+    private Map<String, TimedValue> stored() {
         RecordState record = node.records().get(RECORD);
         try {
             return record == null
                     ? Map.of()
-                    : Wire.texts(new DataInputStream(
+                    : read(new DataInputStream(
                             new ByteArrayInputStream(record.value().toArray())));
         } catch (IOException malformed) {
             throw new UncheckedIOException(malformed);
         }
+    }
+
+    private static void write(DataOutputStream out, Map<String, TimedValue> values) throws IOException {
+        out.writeInt(values.size());
+        for (var each : values.entrySet()) {
+            Wire.write(out, each.getKey());
+            Wire.write(out, each.getValue().text());
+            out.writeLong(each.getValue().millis());
+        }
+    }
+
+    private static Map<String, TimedValue> read(DataInputStream in) throws IOException {
+        Map<String, TimedValue> values = new TreeMap<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            values.put(Wire.text(in), new TimedValue(Wire.text(in), in.readLong()));
+        }
+        return values;
     }
 
     /** Returns when a condition on the records holds, or the time is over. */

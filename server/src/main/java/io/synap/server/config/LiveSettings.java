@@ -1,6 +1,7 @@
 package io.synap.server.config;
 
 import io.synap.protocol.error.SynapException;
+import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * The current configuration; some settings can change while the server runs. Thread-safe: a change replaces the whole
  * configuration at once. Changes are not written to the file.
  *
- * <p>On a cluster member, the values that the cluster has committed override the server's own, and pending changes override both.
+ * <p>On a cluster member, the values that the cluster has committed override the server's own, and later pending changes override both.
  */
 public final class LiveSettings {
     private static final String CHANGED = "CONFIG SET";
@@ -60,8 +61,9 @@ public final class LiveSettings {
 
     // Guarded by this.
     private LoadedConfig local;
-    private Map<String, String> committed = Map.of();
-    private final Map<String, String> pending = new HashMap<>();
+    private Map<String, TimedValue> committed = Map.of();
+    private final Map<String, TimedValue> pending = new HashMap<>();
+    private Clock clock = Clock.systemUTC();
 
     public LiveSettings(SynapConfig config) {
         this(LoadedConfig.of(config));
@@ -69,7 +71,8 @@ public final class LiveSettings {
 
     public LiveSettings(LoadedConfig loaded) {
         this.source = loaded.source();
-        this.current = loaded;
+        this.pending.putAll(loaded.pending());
+        this.current = changed(loaded, texts(pending), CHANGED);
         this.local = loaded;
         this.memoryMaxBytes = loaded.config().memoryLimitBytes();
     }
@@ -114,7 +117,7 @@ public final class LiveSettings {
     public synchronized void change(Map<String, String> changes) {
         check(changes);
         local = changed(local, select(changes, false), CHANGED);
-        pending.putAll(select(changes, true));
+        pending.putAll(timed(select(changes, true)));
         publish();
     }
 
@@ -134,8 +137,8 @@ public final class LiveSettings {
                 changed(current, select(changes, false), CHANGED), withoutResets(select(changes, true)), CHANGED);
     }
 
-    private Map<String, String> select(Map<String, String> changes, boolean replicated) {
-        Map<String, String> selected = new LinkedHashMap<>(changes);
+    private <T> Map<String, T> select(Map<String, T> changes, boolean replicated) {
+        Map<String, T> selected = new LinkedHashMap<>(changes);
         selected.keySet().removeIf(path -> isReplicated(path) != replicated);
         return selected;
     }
@@ -152,23 +155,43 @@ public final class LiveSettings {
         return rest;
     }
 
+    /** The texts of the values that were not removed. */
+    private static Map<String, String> texts(Map<String, TimedValue> values) {
+        Map<String, String> texts = new HashMap<>();
+        values.forEach((path, value) -> texts.put(path, value.text()));
+        return withoutResets(texts);
+    }
+
+    /** Sets the clock of the cluster. */
+    public synchronized void timeBy(Clock cluster) {
+        clock = cluster;
+    }
+
+    /** Gives changes the cluster time. Each is later than the value in force on this server. */
+    public synchronized Map<String, TimedValue> timed(Map<String, String> changes) {
+        Map<String, TimedValue> values = new HashMap<>();
+        changes.forEach((path, text) -> {
+            TimedValue old = pending.getOrDefault(path, committed.getOrDefault(path, TimedValue.NONE));
+            values.put(path, new TimedValue(text, clock.millis()).replacing(old));
+        });
+        return values;
+    }
+
     /** Sets who commits replicated settings. */
     public void replicateBy(Replicator cluster) {
         replicator = cluster;
     }
 
     /** The changes of replicated settings that hold on this server, and are not committed yet. */
-    public synchronized Map<String, String> pending() {
+    public synchronized Map<String, TimedValue> pending() {
         return Map.copyOf(pending);
     }
 
-    /**
-     * Applies the values that the cluster has committed.
-     *
-     * @param settled the pending changes that these include or supersede
-     */
-    public synchronized void committed(Map<String, String> values, Map<String, String> settled) {
-        if (pending.entrySet().removeAll(settled.entrySet()) || !values.equals(committed)) {
+    /** Applies the values that the cluster has committed, and drops the pending changes that these include or supersede. */
+    public synchronized void committed(Map<String, TimedValue> values) {
+        if (!pending.isEmpty() || !values.equals(committed)) {
+            pending.entrySet()
+                    .removeIf(each -> !each.getValue().isAfter(values.getOrDefault(each.getKey(), TimedValue.NONE)));
             committed = select(values, true);
             publish();
         }
@@ -208,7 +231,7 @@ public final class LiveSettings {
         Map<String, Object> before = Catalogue.OF_SYNAP.valuesOf(local.config());
         Map<String, String> edited = new HashMap<>();
         Catalogue.OF_SYNAP.valuesOf(read).forEach((path, value) -> {
-            if (committed.containsKey(path) && !value.equals(before.get(path))) {
+            if (texts(committed).containsKey(path) && !value.equals(before.get(path))) {
                 edited.put(path, Catalogue.OF_SYNAP.required(path).type().write(value));
             }
         });
@@ -224,7 +247,7 @@ public final class LiveSettings {
         Catalogue.OF_SYNAP.valuesOf(read.config()).forEach((path, value) -> {
             SettingDefinition setting = Catalogue.OF_SYNAP.required(path);
             boolean same = value.equals(old.get(path));
-            boolean overridden = committed.containsKey(path) && !value.equals(now.get(path));
+            boolean overridden = texts(committed).containsKey(path) && !value.equals(now.get(path));
             if (!same && !overridden) {
                 report.add(new Reloaded(path, setting.type().write(value), setting.live()));
             }
@@ -235,7 +258,7 @@ public final class LiveSettings {
             }
         });
         local = merged(local, applied, places, new ArrayList<>());
-        pending.keySet().retainAll(committed.keySet());
+        pending.keySet().retainAll(texts(committed).keySet());
         publish();
         return report;
     }
@@ -244,7 +267,7 @@ public final class LiveSettings {
     public synchronized LoadedConfig with(Map<String, ?> values) {
         Map<String, Object> all = new HashMap<>(Catalogue.OF_SYNAP.valuesOf(local.config()));
         all.putAll(values);
-        return new LoadedConfig(Catalogue.OF_SYNAP.build(all, SynapConfig.class), local.places(), source);
+        return new LoadedConfig(Catalogue.OF_SYNAP.build(all, SynapConfig.class), local.places(), source, pending);
     }
 
     private static LoadedConfig changed(LoadedConfig base, Map<String, String> changes, String place) {
@@ -288,9 +311,9 @@ public final class LiveSettings {
 
     /** The listeners are called under the lock, so that the last call has the last change. */
     private synchronized void publish() {
-        Map<String, String> cluster = new HashMap<>(committed);
+        Map<String, String> cluster = texts(committed);
         cluster.keySet().removeAll(pending.keySet());
-        LoadedConfig next = changed(changed(local, cluster, CLUSTER), withoutResets(pending), CHANGED);
+        LoadedConfig next = changed(changed(local, cluster, CLUSTER), texts(pending), CHANGED);
         memoryMaxBytes = next.config().memoryLimitBytes();
         current = next;
         listeners.forEach(listener -> listener.accept(next.config()));

@@ -8,13 +8,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param places the position of each setting that is not at its default, by its path
  * @param source null if a program has created the settings
+ * @param pending the {@link LiveSettings#pending} changes of a server that restarts within its process
  */
 public record LoadedConfig(
         SynapConfig config,
         Map<String, String> places,
-        @Nullable ConfigSource source) {
+        @Nullable ConfigSource source,
+        Map<String, TimedValue> pending) {
     public LoadedConfig {
         places = Map.copyOf(places);
+        pending = Map.copyOf(pending);
+    }
+
+    LoadedConfig(SynapConfig config, Map<String, String> places, @Nullable ConfigSource source) {
+        this(config, places, source, Map.of());
     }
 
     /** Settings that a program has created. */

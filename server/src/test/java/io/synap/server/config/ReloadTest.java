@@ -120,4 +120,16 @@ class ReloadTest {
                 .contains("from a file");
         assertThat(source(live, "http.port")).isEqualTo("default");
     }
+
+    @Test
+    void pendingChangeSurvivesARestartWithinTheProcess() {
+        LiveSettings member = new LiveSettings(SynapConfig.load(
+                null, Map.of(), List.of("cluster.enabled=true", "cluster.nodes=[n1@127.0.0.1:15701]")));
+        member.change(Map.of("resp.idle_timeout_seconds", "700"));
+
+        LiveSettings restarted = new LiveSettings(member.with(Map.of()));
+
+        assertThat(restarted.pending()).isEqualTo(member.pending());
+        assertThat(restarted.config().resp()).isEqualTo(member.config().resp());
+    }
 }

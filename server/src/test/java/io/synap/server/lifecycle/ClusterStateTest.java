@@ -64,13 +64,19 @@ class ClusterStateTest {
 
     private void aChangeWaitsForTheFeatureLevel(ProgramServer follower) throws IOException {
         // The missing member holds the level back.
+        level(leader()).confirm(3);
         level(leader()).raise(3);
         Eventually.until(() -> members.stream().allMatch(each -> level(each).get() == 3));
         assertThat(follower.redis("CONFIG", "SET", "timeout", "700")).isEqualTo("OK");
         assertSetting(follower, "timeout", "700");
         assertSetting(leader(), "timeout", "0");
+
+        // Each member has the later value of one setting, so the order of their commits does not matter.
+        leader().redis("CONFIG", "SET", "timeout", "750", EVENTS, "Kg");
+        follower.redis("CONFIG", "SET", EVENTS, "KA");
         startNext();
-        awaitOnAll("timeout", "700");
+        awaitOnAll("timeout", "750");
+        awaitOnAll(EVENTS, "AK");
     }
 
     private void onlyReplicatedSettingsReachTheLeader(ProgramServer follower) {
