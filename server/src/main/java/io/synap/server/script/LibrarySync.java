@@ -1,5 +1,6 @@
 package io.synap.server.script;
 
+import io.synap.engine.record.RecordState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
@@ -28,13 +29,19 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A group first merges its own libraries into those of group 1. While they conflict, it keeps its own and changes them locally. After the
  * merge it has a copy, and sends each change to group 1 as a compare-and-set of all libraries.
+ *
+ * <p>Group 1 commits a stamp for each copy that a group takes. If its stamp is older than the group's, it has lost writes in a restore or a
+ * recovery, and the group merges again.
  */
 final class LibrarySync {
     private static final Logger LOG = LoggerFactory.getLogger(LibrarySync.class);
     private static final String SUBJECT = "function libraries";
     private static final String READ = "read libraries";
     private static final String REPLACE = "replace libraries";
-    /** The record that marks the libraries of this group as a copy. */
+    private static final String STAMP = "stamp libraries";
+    /** In group 1, the prefix of one record per group. The record's version is the stamp. */
+    private static final String COPIED = "copied-functions/";
+    /** The record that marks the libraries of this group as a copy. Its value is the stamp. */
     private static final String MERGED = "merged-functions";
 
     private static final int ATTEMPTS_MAX = 16;
@@ -57,6 +64,7 @@ final class LibrarySync {
         LibrarySync shared = new LibrarySync(libraries, sync);
         sync.rpc().on(READ, shared::answerRead);
         sync.rpc().on(REPLACE, shared::answerReplace);
+        sync.rpc().on(STAMP, shared::answerStamp);
         sync.onPull(SUBJECT, shared::pull);
         return shared;
     }
@@ -127,7 +135,12 @@ final class LibrarySync {
 
     private Map<String, Library> read(Rpc reader) throws IOException, InterruptedException {
         Map<String, Library> known = received;
-        DataInputStream answer = reader.ask(READ, out -> out.writeUTF(digest(known)));
+        RecordState merged = node.records().get(MERGED);
+        DataInputStream answer = reader.ask(READ, out -> {
+            out.writeInt(sync.rpc().self());
+            out.write(merged == null ? new byte[Long.BYTES] : merged.value().toArray());
+            out.writeUTF(digest(known));
+        });
         Map<String, Library> current = answer.readBoolean() ? decode(answer) : known;
         received = current;
         return current;
@@ -136,18 +149,27 @@ final class LibrarySync {
     private void pull() throws IOException, InterruptedException {
         lock.lockInterruptibly();
         try {
-            if (node.records().get(MERGED) == null) {
+            boolean merges = node.records().get(MERGED) == null;
+            if (merges) {
                 changeInFirstGroup(this::askOnce, this::mergeInto);
-                StateSync.await(node.records().put(MERGED, Bytes.utf8("1"), Records.ANY_VERSION));
             }
             received = libraries.all();
             Map<String, Library> first = read(this::askOnce);
-            if (!digest(first).equals(digest(libraries.all()))) {
+            if (merges || !digest(first).equals(digest(libraries.all()))) {
+                byte[] stamp =
+                        askOnce(STAMP, out -> out.writeInt(sync.rpc().self())).readNBytes(Long.BYTES);
+                StateSync.await(node.records().put(MERGED, Bytes.of(stamp), Records.ANY_VERSION));
                 StateSync.await(libraries.store(all -> {
                     all.clear();
                     all.putAll(first);
                 }));
             }
+        } catch (SynapException refused) {
+            if (refused.code() == ErrorCode.VERSION_MISMATCH) {
+                LOG.warn("this group merges its libraries again: {}", refused.getMessage());
+                StateSync.await(node.records().remove(MERGED, Records.ANY_VERSION));
+            }
+            throw refused;
         } finally {
             lock.unlock();
         }
@@ -165,6 +187,12 @@ final class LibrarySync {
 
     private Body answerRead(DataInputStream in) throws IOException, InterruptedException {
         node.featureLevel().use(FeatureLevel.SHARED_STATE, true);
+        if (stamp(in.readInt()) < in.readLong()) {
+            // A former leader can have an old stamp too.
+            sync.rpc().confirm();
+            throw new SynapException(
+                    ErrorCode.VERSION_MISMATCH, "group 1 has lost changes of the libraries; retry later");
+        }
         Map<String, Library> all = libraries.all();
         if (digest(all).equals(in.readUTF())) {
             return out -> out.writeBoolean(false);
@@ -174,6 +202,17 @@ final class LibrarySync {
             out.writeBoolean(true);
             Wire.write(out, Libraries.checked(all));
         };
+    }
+
+    private Body answerStamp(DataInputStream in) throws IOException, InterruptedException {
+        int group = in.readInt();
+        long stamp = StateSync.await(node.records().put(COPIED + group, Bytes.utf8("1"), Records.ANY_VERSION));
+        return out -> out.writeLong(stamp);
+    }
+
+    private long stamp(int group) {
+        RecordState record = node.records().get(COPIED + group);
+        return record == null ? 0 : record.version();
     }
 
     private Body answerReplace(DataInputStream in) throws IOException, InterruptedException {

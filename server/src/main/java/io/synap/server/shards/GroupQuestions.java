@@ -105,7 +105,7 @@ public final class GroupQuestions implements Gathering {
     }
 
     /** The number of the own group. */
-    int self() {
+    public int self() {
         return clients.list().self();
     }
 

@@ -102,9 +102,9 @@ public final class StateSync {
     }
 
     /** Waits for a commit, and throws the {@link SynapException} with which it fails. */
-    public static void await(CompletionStage<?> commit) throws IOException, InterruptedException {
+    public static <T> T await(CompletionStage<T> commit) throws IOException, InterruptedException {
         try {
-            var _ = commit.toCompletableFuture().get(Leadership.WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS);
+            return commit.toCompletableFuture().get(Leadership.WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException failed) {
             if (failed.getCause() instanceof SynapException known) {
                 throw known;

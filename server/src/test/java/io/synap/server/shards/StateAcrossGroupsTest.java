@@ -2,10 +2,19 @@ package io.synap.server.shards;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.replication.backup.Backup;
+import io.synap.replication.backup.Restore;
+import io.synap.replication.files.DiskFiles;
 import io.synap.server.Eventually;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -34,6 +43,42 @@ class StateAcrossGroupsTest {
             conflictingLibrariesStayUntilTheyAreResolved(groups);
             clientsMaySendAChangeToEveryLeader(groups);
             aGroupCatchesUpAndKeepsItsCopy(groups);
+        }
+    }
+
+    @Test
+    void restoreOfGroupOneKeepsLaterLibraries() throws Exception {
+        try (TwoGroups groups = new TwoGroups(folder).join()) {
+            groups.stop(1);
+            Backup.create(folder.resolve("group1"), new DiskFiles(), folder.resolve("backup"));
+            groups.start(1);
+            groups.awaitLeader(1);
+            groups.awaitKnown();
+            load(groups, 2, "later", "kept");
+            groups.stop(2);
+            groups.stop(1);
+
+            Path restored = folder.resolve("restored");
+            Restore.restore(folder.resolve("backup"), restored, new DiskFiles(), Clock.systemUTC(), new Random(1));
+            groups.start(1, "persistence.dir=" + restored, "cluster.keep_data=true");
+            groups.awaitLeader(1);
+            load(groups, 1, "latest", "here");
+            groups.start(2);
+            Eventually.untilAskingRarely(() -> "here".equals(groups.call(2, "FCALL", "latest", "0")));
+
+            assertThat(groups.call(1, "FCALL", "later", "0")).isEqualTo("kept");
+            assertThat(groups.call(2, "FCALL", "later", "0")).isEqualTo("kept");
+        }
+    }
+
+    @Test
+    void changesWithoutAQuorumDoNotWaitForEachOther() throws Exception {
+        try (TwoGroups groups = new TwoGroups(folder).join();
+                ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
+            groups.stop(1);
+            Callable<String> change = () -> groups.request(2, "PUT", "/config/memory.policy", "{\"value\":\"\"}");
+            assertThat(clients.invokeAll(List.of(change, change), 19, TimeUnit.SECONDS))
+                    .allSatisfy(reply -> assertThat(reply.get()).contains("NO_LEADER"));
         }
     }
 
