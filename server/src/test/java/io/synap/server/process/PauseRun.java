@@ -37,7 +37,7 @@ final class PauseRun {
     /** How long the released thread runs before the next step. */
     private static final Duration HEAD_START = Duration.ofMillis(700);
 
-    private static final Duration CLIENT_PAUSE = Duration.ofMillis(100);
+    private static final Duration CLIENT_PAUSE = Duration.ofMillis(300);
     private static final int REPLY_MILLIS_MAX = 30_000;
     private static final int PROBE_MILLIS_MAX = 1_000;
 
@@ -109,8 +109,9 @@ final class PauseRun {
     }
 
     private void hold() throws Exception {
-        // The entry that is held must be that of a known write.
-        if (point.trigger != Trigger.WRITE) {
+        // The entry that is held must be that of a known write, and a start needs the CPU.
+        boolean clientsFirst = point.trigger != Trigger.WRITE && point.trigger != Trigger.LOST_DISK;
+        if (clientsFirst) {
             startClients();
         }
         int[] targets = switch (point.target) {
@@ -130,7 +131,7 @@ final class PauseRun {
         if (!within(outageMax, () -> pauses.isHeld(point))) {
             throw new AssertionError("no thread has reached " + point.owner + "." + point.method);
         }
-        if (point.trigger == Trigger.WRITE) {
+        if (!clientsFirst) {
             startClients();
         }
     }
@@ -323,7 +324,7 @@ final class PauseRun {
             if (System.nanoTime() - end > 0) {
                 return false;
             }
-            LockSupport.parkNanos(CLIENT_PAUSE.toNanos() / 4);
+            LockSupport.parkNanos(CLIENT_PAUSE.toNanos() / 6);
         }
         return true;
     }
