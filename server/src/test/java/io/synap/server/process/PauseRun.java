@@ -162,13 +162,22 @@ final class PauseRun {
                 members.wipe(follower);
                 members.start(follower);
             }
-            case DRAIN -> start(() -> members.http(leader, "POST", "/cluster/drain", "{\"node\":\"n" + leader + "\"}"));
-            case SHARD_OUT -> start(() -> moveShard(2));
+            case DRAIN ->
+                repeatUntilHeld(() -> members.http(leader, "POST", "/cluster/drain", "{\"node\":\"n" + leader + "\"}"));
+            case SHARD_OUT -> repeatUntilHeld(() -> moveShard(2));
             case SHARD_IN -> {
                 Eventually.untilAskingRarely(() -> moveShard(2));
-                start(() -> moveShard(1));
+                repeatUntilHeld(() -> moveShard(1));
             }
         }
+    }
+
+    /** A busy leader can refuse a request. */
+    private void repeatUntilHeld(Runnable request) {
+        start(() -> Eventually.untilAskingRarely(() -> {
+            request.run();
+            return pauses.isHeld(point);
+        }));
     }
 
     private boolean moveShard(int group) {
