@@ -82,6 +82,8 @@ final class LostMajorityTest {
 
         assertThat(shell.run("./synap cluster recover --data former-n2 --yes").printed())
                 .contains("recovered already");
+        awaitLog("n2", "this server is a member of the cluster");
+        awaitLog("n3", "this server is a member of the cluster");
         kill("n1");
         awaitReply("n2", "GET orders", "100");
         awaitReply("n2", "GET unacknowledged", "1");
@@ -111,8 +113,7 @@ final class LostMajorityTest {
                 .contains("n2@", "accepts connections but does not answer");
         kill("n2");
         assertThat(shell.run("mv n2 former-n2 && mv n3 former-n3").status()).isZero();
-        await().atMost(Shell.TIME_MAX)
-                .until(() -> Files.readString(shell.folder().resolve("n1.log")).contains("after a restart"));
+        awaitLog("n1", "after a restart");
         assertThat(shell.run("./synap cluster recover --data former-n2 --yes").printed())
                 .contains("the member n1 runs");
     }
@@ -151,6 +152,12 @@ final class LostMajorityTest {
         return shell.run("redis-cli -p " + respPorts.get(name) + " " + command)
                 .printed()
                 .strip();
+    }
+
+    private void awaitLog(String name, String text) {
+        await().atMost(Shell.TIME_MAX)
+                .until(() ->
+                        Files.readString(shell.folder().resolve(name + ".log")).contains(text));
     }
 
     private void awaitReply(String name, String command, String reply) {
