@@ -41,7 +41,7 @@
     <test.heap>512m</test.heap>
     <!-- The compiler runs for seconds in most modules, so full optimization costs more than it saves: half of the CPU time. -->
     <compiler.optimization>1</compiler.optimization>
-    <excludedGroups>slow</excludedGroups>
+    <excludedGroups>ci,nightly</excludedGroups>
 
     <version.amqp>5.26.0</version.amqp>
     <version.assertj>3.27.7</version.assertj>
@@ -636,7 +636,7 @@
         </property>
       </activation>
       <properties>
-        <excludedGroups/>
+        <excludedGroups>nightly</excludedGroups>
       </properties>
     </profile>
     <!-- mvn -Pcontainers -pl checks/containers test: what needs a Docker engine. -->

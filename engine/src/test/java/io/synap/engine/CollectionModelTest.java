@@ -72,7 +72,7 @@ class CollectionModelTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void aLongHistoryMatchesTheModel() throws IOException {
         run(Integer.getInteger("synap.steps", 4_000));
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The records and captures of a service arrive in a Synap server, which runs as a separate process. */
-@Tag("slow")
+@Tag("ci")
 @Timeout(180)
 final class RealServerTest {
     private static final String KEY = "the-key-of-the-tests";

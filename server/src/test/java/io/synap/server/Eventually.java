@@ -8,14 +8,15 @@ import java.util.function.BooleanSupplier;
 /** Waits for what other threads bring about, and not for a time. */
 public final class Eventually {
     private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(90);
-    private static final long STEP_NANOS = 200_000;
-    private static final long RARE_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+    private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long RARE_PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(25);
 
     private Eventually() {}
 
     /** Asks again and again; fails when it does not become true for long, or the test's time is over. */
     public static void until(BooleanSupplier condition) {
-        until(STEP_NANOS, condition);
+        until(PAUSE_NANOS_MIN, condition);
     }
 
     /** As {@link #until}, for a question that can fail. */
@@ -31,16 +32,18 @@ public final class Eventually {
 
     /** As {@link #until}, for a question that would take the CPU from those who are waited for, such as a new connection. */
     public static void untilAskingRarely(BooleanSupplier condition) {
-        until(RARE_STEP_NANOS, condition);
+        until(RARE_PAUSE_NANOS_MIN, condition);
     }
 
-    private static void until(long stepNanos, BooleanSupplier condition) {
+    private static void until(long pauseNanosMin, BooleanSupplier condition) {
         long began = System.nanoTime();
         while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - began > NANOS_MAX) {
+            long waited = System.nanoTime() - began;
+            if (waited > NANOS_MAX) {
                 throw new AssertionError("the condition did not become true");
             }
-            LockSupport.parkNanos(stepNanos);
+            // The backoff leaves the CPU to the awaited threads, and adds at most an eighth to a long wait.
+            LockSupport.parkNanos(Math.clamp(waited / 8, pauseNanosMin, PAUSE_NANOS_MAX));
             if (Thread.currentThread().isInterrupted()) {
                 throw new IllegalStateException("the test's time is over");
             }

@@ -18,15 +18,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks the corpus against Loki's own parser and engine, if {@code logcli} is on the PATH. With {@code --stdin} it needs no server.
  * {@link CorpusTest} checks Synap against the same corpus.
  */
-@EnabledIfSystemProperty(named = "synap.logs", matches = "all")
+@Tag("nightly")
 final class LogcliTest {
     @TempDir
     Path folder;

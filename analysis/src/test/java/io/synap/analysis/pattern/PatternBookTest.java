@@ -16,8 +16,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 class PatternBookTest {
     private static final System.Logger LOG = System.getLogger(PatternBookTest.class.getName());
@@ -185,7 +185,7 @@ class PatternBookTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "synap.logs", matches = "all")
+    @Tag("nightly")
     void aHundredThousandPatternsTakeAboutAsMuchHeapAsItSays() {
         long before = heapBytes();
         PatternBook book = new PatternBook(84 << 20);

@@ -19,15 +19,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The clients against real servers. Those from Maven run only with {@code -Dsynap.peers=all}, since they download jars. */
+/** The clients against real servers. Those from Maven run nightly, since they download jars. */
 class PeerClientsTest {
     private static final int KEYS = KeyLink.BATCH_MAX;
 
     @Test
+    @Tag("ci")
     void memcachedReturnsWhatWasSet(@TempDir Path folder) throws Exception {
         try (Children children = new Children(folder)) {
             setAndGet(start(children, "memcached", 1), KeyLink.Protocol.MEMCACHED);
@@ -35,7 +36,7 @@ class PeerClientsTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "synap.peers", matches = "all")
+    @Tag("nightly")
     void infinispanReturnsWhatWasSet(@TempDir Path folder) throws Exception {
         try (Children children = new Children(folder)) {
             BenchServer server = start(children, "infinispan", 1);
@@ -45,7 +46,7 @@ class PeerClientsTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "synap.peers", matches = "all")
+    @Tag("nightly")
     void threeMembersOfHazelcastReturnWhatWasSet(@TempDir Path folder) throws Exception {
         try (Children children = new Children(folder)) {
             setAndGet(start(children, "hazelcast", 3), KeyLink.Protocol.HAZELCAST);
@@ -60,7 +61,7 @@ class PeerClientsTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "synap.peers", matches = "all")
+    @Tag("nightly")
     void kafkaReturnsWholeBatchesAndStartsAgain(@TempDir Path folder) throws Exception {
         try (Children children = new Children(folder)) {
             int port = start(children, "kafka", 1).port();

@@ -15,10 +15,12 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A real repository, whose launcher builds by copying its one source. */
+@Tag("ci")
 class BuildsTest {
     private static final String SOURCE = "server/src/main/source";
 

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,6 +55,7 @@ class FanoutTest {
     }
 
     @Test
+    @Tag("ci")
     void redisDeliversAsExpected() throws IOException, InterruptedException {
         assumeTrue(Tools.installed(RedisSource.PROGRAM));
         try (Children children = new Children(folder)) {
@@ -62,6 +64,7 @@ class FanoutTest {
     }
 
     @Test
+    @Tag("ci")
     void natsDeliversAsExpected() throws IOException, InterruptedException {
         assumeTrue(Tools.installed(NatsSource.PROGRAM));
         try (Children children = new Children(folder)) {

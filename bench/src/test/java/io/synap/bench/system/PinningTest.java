@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ class PinningTest {
     }
 
     @Test
+    @Tag("ci")
     void aServerRunsOnItsCpus(@TempDir Path folder) throws IOException, InterruptedException {
         assumeTrue(Tools.installed("taskset"));
         int cpu = Pinning.parse(ProcFile.allowedCpus()).getLast();

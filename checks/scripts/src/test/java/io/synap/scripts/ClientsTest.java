@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 final class ClientsTest {
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void typeScriptClientWorks() throws Exception {
         assertThat(Script.withNode("clients/typescript").run("npm", "test")).containsPattern("Tests +\\d+ passed");
     }
@@ -24,7 +24,7 @@ final class ClientsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void pythonClientWorks() throws Exception {
         Script.require("python3");
 

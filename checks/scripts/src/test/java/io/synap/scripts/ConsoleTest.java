@@ -49,13 +49,13 @@ final class ConsoleTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void sourcesAreFormattedAndTyped() throws Exception {
         Script.withNode("console").run("npm", "run", "check");
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void pagesWorkInABrowser() throws Exception {
         Script.require("chromium");
 

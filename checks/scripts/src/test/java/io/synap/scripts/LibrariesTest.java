@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 final class LibrariesTest {
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void librariesThatWereWrittenForRedisWork() throws Exception {
         assertThat(Script.withNode("checks/libraries").run("npm", "test")).containsPattern("Tests +\\d+ passed");
     }

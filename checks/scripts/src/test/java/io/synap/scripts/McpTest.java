@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 final class McpTest {
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void officialClientsAndConformanceSuiteAcceptTheServer() throws Exception {
         assertThat(Script.withNode("checks/mcp").run("npm", "test")).containsPattern("Tests +\\d+ passed");
     }

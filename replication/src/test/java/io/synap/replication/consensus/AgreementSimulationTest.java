@@ -21,7 +21,7 @@ class AgreementSimulationTest {
     @Test
     void membersAgreeAndNothingThatWasShownIsGone() {
         int[] totals = new int[3];
-        Seeds.runSame(SEEDS, seed -> {
+        Seeds.run(SEEDS, seed -> {
             try (AgreementSimulation simulation = new AgreementSimulation(seed)) {
                 simulation.run();
                 totals[0] += simulation.leaders;
@@ -39,7 +39,7 @@ class AgreementSimulationTest {
     @Test
     void memberWhoseMemoryHasChangedIsFound() {
         int[] found = new int[1];
-        Seeds.runSame(FLIPS, seed -> {
+        Seeds.run(FLIPS, seed -> {
             try (AgreementSimulation simulation = new AgreementSimulation(seed)) {
                 simulation.run();
                 List<SimulatedMember> followers = simulation.followers();

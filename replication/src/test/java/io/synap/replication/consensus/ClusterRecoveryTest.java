@@ -224,7 +224,7 @@ final class ClusterRecoveryTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void aFormerMajorityThatStillRunsIsFenced() throws IOException {
         List<Member> listed = LocalMember.threeOnFreePorts();
         List<LocalMember> running = new ArrayList<>();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How the term of a leader begins and ends, with three members and real elections. */
-@Tag("slow")
+@Tag("ci")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 final class TermsTest {
     private static final long WAIT_SECONDS = 20;

@@ -27,7 +27,7 @@ class SimulationTest {
 
     @Test
     void replicasStayCopiesWhateverFails() {
-        Seeds.runSame(SEEDS, seed -> run(seed, PlantedBug.NONE));
+        Seeds.run(SEEDS, seed -> run(seed, PlantedBug.NONE));
     }
 
     @ParameterizedTest

@@ -8,6 +8,7 @@ import io.synap.client.SynapClient;
 import io.synap.client.error.IndeterminateException;
 import io.synap.client.transport.Durability;
 import io.synap.server.Eventually;
+import io.synap.server.Ports;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
@@ -18,7 +19,6 @@ import io.synap.server.process.ServerProcess;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -59,10 +59,7 @@ class ConfirmedWritesTest {
 
     @BeforeAll
     static void start() throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
+        int port = Ports.free();
         primary = ServerProcess.start(folder.resolve("primary"), "replication.port=" + port);
         network = new FaultProxy(port);
         frozen = replica("frozen", "127.0.0.1:" + port);

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * within the session nothing is done twice.
  */
 @Timeout(120)
-@Tag("slow")
+@Tag("ci")
 final class RestartUnderLoadTest {
     private static final System.Logger LOG = System.getLogger(RestartUnderLoadTest.class.getName());
     private static final int KILLS = 3;

@@ -13,10 +13,9 @@ import io.synap.client.room.RoomItem;
 import io.synap.client.room.SharedGroupSettings;
 import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
+import io.synap.server.Ports;
 import io.synap.server.process.ServerProcess;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A server that is killed under those who follow and handle a room's events. */
 @Timeout(120)
-@Tag("slow")
+@Tag("ci")
 final class RoomRestartTest {
     private static final int EVENTS = 300;
 
@@ -46,10 +45,7 @@ final class RoomRestartTest {
     /** With fsync always, what was published stays, and each follower is told it exactly once, without a gap. */
     @Test
     void aFollowerResumesExactlyWhereItWas() throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = Ports.free();
         String[] settings = {"http.port=" + port, "persistence.fsync=always"};
         ServerProcess server = ServerProcess.start(folder.resolve("data"), settings);
         try (SynapClient client = SynapClient.connect(new ClientOptions()

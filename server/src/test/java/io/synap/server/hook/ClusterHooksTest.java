@@ -4,7 +4,6 @@ import static io.synap.server.hook.HookedServer.code;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.logs.LogServer;
 import io.synap.server.node.Role;
@@ -13,13 +12,14 @@ import io.synap.server.shards.TwoGroups;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each hook is called once, wherever a client connects. */
 @Timeout(120)
-@LongClusterSuite
+@Tag("nightly")
 class ClusterHooksTest {
     private static final String ADMIN = "Bearer " + TestBackend.ADMIN_KEY;
 

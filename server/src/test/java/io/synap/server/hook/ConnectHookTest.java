@@ -237,7 +237,7 @@ class ConnectHookTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void disconnectIsRepeatedWithItsIdAndOutlastsTheStopOfTheServer() throws Exception {
         AtomicInteger attempts = new AtomicInteger();
         BACKEND.on(

@@ -311,7 +311,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void lateAnswerFailsAndFurtherCallsAreRefusedAtTheLimit() throws Exception {
         var _ = BACKEND.hold("publish", user);
         String message = "{'topic':'chat.a','payload':1}";

@@ -12,16 +12,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The Autobahn test suite against the echo: all of its cases, but for compression, which {@link WebSocketCompressionTest}
  * has and this packaging of the suite has not. It runs under Jython in a process of its own, with {@code mvn -Pautobahn}.
  */
-@EnabledIfSystemProperty(named = "synap.test.autobahn.suite", matches = ".+")
+@Tag("nightly")
 final class AutobahnTest {
     private static final Set<String> GOOD = Set.of("OK", "INFORMATIONAL", "NON-STRICT");
     private static final int MIB = 1024 * 1024;

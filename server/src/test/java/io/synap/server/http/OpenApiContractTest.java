@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
+import io.synap.server.Ports;
 import io.synap.server.config.ConfigSource;
 import io.synap.server.http.ApiClient.Response;
 import io.synap.server.http.ApiExample.Content;
@@ -18,7 +18,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -253,7 +252,7 @@ final class OpenApiContractTest {
     }
 
     @Test
-    @LongClusterSuite
+    @Tag("nightly")
     void examplesOfTwoGroupsAreTrue() throws Exception {
         try (ProgramServer first = startMember("n1", "db1:15700");
                 var _ = startMember("m1", "db4:15700")) {
@@ -273,7 +272,7 @@ final class OpenApiContractTest {
 
     @Test
     @Order(8)
-    @Tag("slow")
+    @Tag("ci")
     void boundariesAreAcceptedAndNoValueBreaksTheServer() throws Exception {
         client.replace("\"wait_ms\":2000", "\"wait_ms\":0");
         Set<Route> tried = new HashSet<>();
@@ -286,10 +285,7 @@ final class OpenApiContractTest {
     }
 
     private ProgramServer startMember(String name, String... inExamples) throws IOException {
-        String address;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            address = "127.0.0.1:" + free.getLocalPort();
-        }
+        String address = "127.0.0.1:" + Ports.free();
         for (String each : inExamples) {
             client.replace(each, address);
         }

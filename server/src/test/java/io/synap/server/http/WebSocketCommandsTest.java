@@ -218,7 +218,7 @@ final class WebSocketCommandsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void whoReadsNothingForLongIsClosedAndLeavesNoMemory() throws IOException {
         WebSocketSettings strict =
                 new WebSocketSettings(true, 1 << 20, 256L << 10, 64L << 20, 100, 64, 30_000, 90_000, 2_000, false);

@@ -3,12 +3,12 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.Ports;
 import io.synap.server.config.ConfigSource;
 import io.synap.server.node.FeatureLevel;
 import io.synap.server.node.Role;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Settings and tokens hold on all members and spares, after a leader change and after a restart. */
 @Timeout(180)
-@Tag("slow")
+@Tag("ci")
 class ClusterStateTest {
     private static final String EVENTS = "notify-keyspace-events";
     private static final String POLICY = "maxmemory-policy";
@@ -44,9 +44,7 @@ class ClusterStateTest {
     @Test
     void whatIsSetThroughOneMemberHoldsOnAll() throws Exception {
         for (int i = 0; i <= VOTERS; i++) {
-            try (ServerSocket free = new ServerSocket(0)) {
-                nodes.add("n" + i + "@127.0.0.1:" + free.getLocalPort());
-            }
+            nodes.add("n" + i + "@127.0.0.1:" + Ports.free());
         }
         startNext();
         startNext();

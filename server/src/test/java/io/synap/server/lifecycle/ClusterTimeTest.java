@@ -3,13 +3,12 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
+import io.synap.server.Ports;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.node.Role;
 import io.synap.server.process.RespClient;
 import io.synap.server.time.NodeTime;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -20,13 +19,14 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The members of a cluster have clocks that differ by minutes, and lead one after the other. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
-@LongClusterSuite
+@Tag("nightly")
 class ClusterTimeTest {
     private static final int MEMBERS = 3;
     private static final Duration APART = Duration.ofMinutes(7);
@@ -41,9 +41,7 @@ class ClusterTimeTest {
     void start() throws IOException {
         List<String> nodes = new ArrayList<>();
         for (int i = 0; i < MEMBERS; i++) {
-            try (ServerSocket free = new ServerSocket(0)) {
-                nodes.add("n" + i + "@127.0.0.1:" + free.getLocalPort());
-            }
+            nodes.add("n" + i + "@127.0.0.1:" + Ports.free());
         }
         for (int i = 0; i < MEMBERS; i++) {
             SynapConfig config = SynapConfig.load(

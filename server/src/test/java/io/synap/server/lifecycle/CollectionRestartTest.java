@@ -59,7 +59,7 @@ class CollectionRestartTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void theStopOfTheServerEndsALongScriptOfAnEmbeddedClient(@TempDir Path folder) throws IOException {
         SynapServer server = TestServer.start(config(folder));
         try (SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {

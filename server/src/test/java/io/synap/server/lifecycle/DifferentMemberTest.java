@@ -7,12 +7,11 @@ import io.synap.engine.kv.Entry;
 import io.synap.protocol.Slots;
 import io.synap.protocol.memory.Memory;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
+import io.synap.server.Ports;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.node.Role;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -20,7 +19,6 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -31,13 +29,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members whose memory changes behind their back. */
 @Timeout(120)
-@LongClusterSuite
+@Tag("nightly")
 final class DifferentMemberTest {
     private static final List<String> NAMES = List.of("n0", "n1", "n2");
     /** So many that each shard has some. */
@@ -52,17 +51,9 @@ final class DifferentMemberTest {
 
     @BeforeEach
     void start() throws IOException {
-        List<ServerSocket> free = new ArrayList<>();
-        for (String _ : NAMES) {
-            free.add(new ServerSocket(0));
-        }
-        String nodes = IntStream.range(0, NAMES.size())
-                .mapToObj(
-                        each -> NAMES.get(each) + "@127.0.0.1:" + free.get(each).getLocalPort())
+        String nodes = NAMES.stream()
+                .map(each -> each + "@127.0.0.1:" + Ports.free())
                 .collect(Collectors.joining(",", "[", "]"));
-        for (ServerSocket each : free) {
-            each.close();
-        }
         for (String name : NAMES) {
             servers.put(
                     name,

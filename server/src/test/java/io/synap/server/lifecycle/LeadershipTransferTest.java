@@ -3,12 +3,12 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.Ports;
 import io.synap.server.node.FeatureLevel;
 import io.synap.server.node.Node;
 import io.synap.server.node.Role;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The life of one cluster with accounts and without a replication secret: its first election, leadership transfers, a spare. */
-@Tag("slow")
+@Tag("ci")
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class LeadershipTransferTest {
@@ -61,9 +61,7 @@ class LeadershipTransferTest {
     }
 
     private static void addAddress(String name) throws IOException {
-        try (ServerSocket free = new ServerSocket(0)) {
-            NODES.add(name + "@127.0.0.1:" + free.getLocalPort());
-        }
+        NODES.add(name + "@127.0.0.1:" + Ports.free());
     }
 
     private static void start(String name) throws IOException {

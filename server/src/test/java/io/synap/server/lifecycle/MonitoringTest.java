@@ -8,13 +8,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.synap.server.Eventually;
-import io.synap.server.LongSuite;
+import io.synap.server.Ports;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.logs.FakeProvider;
 import io.synap.server.tls.TestAuthority;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -36,6 +35,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -112,9 +112,7 @@ class MonitoringTest {
         }
         int port = client.ask(server, "GET /api/v1/replication").path("port").asInt();
         replica = new ProgramServer(folder.resolve("replica"), "replication.follow=127.0.0.1:" + port);
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
+        port = Ports.free();
         member = new ProgramServer(
                 folder.resolve("member"), "cluster.enabled=true", "cluster.nodes=[n1@127.0.0.1:" + port + "]");
         String address = server.describe().replaceFirst(".*http=(\\S+).*", "$1");
@@ -284,12 +282,14 @@ class MonitoringTest {
     }
 
     @Test
+    @Tag("ci")
     void prometheusAcceptsItsFiles() throws Exception {
         promtool("", "check", "config", "prometheus.yml");
         promtool("", "test", "rules", "tests/synap.yml");
     }
 
     @Test
+    @Tag("ci")
     void prometheusFindsOnlyKnownFaultsInTheMetrics() throws Exception {
         // Its name is older than the convention.
         assertThat(promtool(scrape(), "check", "metrics").lines())
@@ -297,7 +297,7 @@ class MonitoringTest {
     }
 
     @Test
-    @LongSuite
+    @Tag("nightly")
     void prometheusScrapesTheServerAndAnswersEveryQuery() throws Exception {
         assumeInstalled("prometheus");
         String target = server.describe().replaceFirst(".*http=(\\S+).*", "$1");
@@ -308,9 +308,7 @@ class MonitoringTest {
                         .replace("15s", "1s")
                         .replace("rules/*.yml", RULES.toAbsolutePath().toString()));
         String address;
-        try (ServerSocket free = new ServerSocket(0)) {
-            address = "127.0.0.1:" + free.getLocalPort();
-        }
+        address = "127.0.0.1:" + Ports.free();
         Process prometheus = new ProcessBuilder(
                         "prometheus",
                         "--config.file=" + config,

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deadlines and timestamps read the same on a primary and on its replica. */
 @Timeout(120)
-@Tag("slow")
+@Tag("ci")
 class ReplicaDeadlinesTest {
     private static final String SMALL_FILES = "persistence.segment_bytes=4mb";
     private static final long HOUR = 3_600_000;

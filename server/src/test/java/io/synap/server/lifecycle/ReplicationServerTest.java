@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What administrators do with replicas, and what they do wrong. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
-@Tag("slow")
+@Tag("ci")
 class ReplicationServerTest {
     @TempDir
     Path folder;

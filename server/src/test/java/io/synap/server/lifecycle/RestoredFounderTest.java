@@ -6,12 +6,12 @@ import io.synap.replication.backup.Backup;
 import io.synap.replication.backup.Restore;
 import io.synap.replication.files.DiskFiles;
 import io.synap.server.Eventually;
+import io.synap.server.Ports;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.node.Role;
 import io.synap.server.process.RespClient;
 import java.io.Closeable;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -34,10 +34,7 @@ final class RestoredFounderTest {
         long lost = publish("single");
         Restore.restore(
                 folder.resolve("backup"), folder.resolve("founder"), new DiskFiles(), Clock.systemUTC(), new Random(1));
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
+        int port = Ports.free();
 
         long next = publish(
                 "founder",

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The log and a replica have the effects of scripts, and the libraries of functions. */
 @Timeout(120)
-@Tag("slow")
+@Tag("ci")
 class ScriptCopiesTest {
     private static final String SMALL_FILES = "persistence.segment_bytes=4mb";
     private static final String LIBRARY =

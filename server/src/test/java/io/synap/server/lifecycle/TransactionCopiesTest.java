@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The log and a replica have all of a transaction, or nothing of it. */
 @Timeout(120)
-@Tag("slow")
+@Tag("ci")
 class TransactionCopiesTest {
     private static final String SMALL_FILES = "persistence.segment_bytes=4mb";
     private static final int ROUNDS = 500;

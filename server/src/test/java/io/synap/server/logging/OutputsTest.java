@@ -121,7 +121,7 @@ class OutputsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void linesWaitForACollectorThatFailsAndTheProblemIsReportedOnce() {
         ListAppender<ILoggingEvent> notices = new ListAppender<>();
         notices.start();

@@ -30,8 +30,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Webhooks to a receiver of the test, their queues, and what is refused. */
@@ -192,7 +192,7 @@ class AlertChannelsTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "synap.logs", matches = "all|measure")
+    @Tag("nightly")
     void stormOfAThousandRulesStaysWithinTheLimits() {
         storm(1000);
 

@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
+import io.synap.server.Ports;
 import io.synap.server.tls.TestAuthority;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -24,16 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** E-mail to a real SMTP server. It runs if {@code mailpit} is on the PATH. */
-@Tag("slow")
+@Tag("ci")
 class AlertMailTest {
     @TempDir
     Path folder;
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
-    }
 
     /** Empty while Mailpit does not answer with a success. */
     private static String read(HttpClient http, String url) {
@@ -55,8 +47,8 @@ class AlertMailTest {
             String mode, String tls, @Nullable String certified, String password, String error) throws Exception {
         Path mailpit = ShipperProgramsTest.program("mailpit");
         TestAuthority authority = new TestAuthority(folder);
-        String api = "127.0.0.1:" + freePort();
-        int port = freePort();
+        String api = "127.0.0.1:" + Ports.free();
+        int port = Ports.free();
         List<String> command = new ArrayList<>(List.of(
                 mailpit.toString(),
                 mode,

@@ -227,7 +227,7 @@ class AlertRulesTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void absenceFiresAfterTheClockWasSetBack() {
         CLOCK.advance(Duration.ofHours(1));
         project.rule("'type':'absence','window_ms':20000");

@@ -73,7 +73,7 @@ class ContextTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void everyTierHoldsItsBudgetWithWideLines() {
         for (String tier : LargeProjects.BUDGETS.keySet()) {
             List<JsonNode> pages = pages(cursor -> context(LargeProjects.wide(), tier, cursor));

@@ -4,20 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each member of a cluster has an index of its own. */
 @Timeout(300)
-@LongClusterSuite
+@Tag("nightly")
 class IndexClusterTest {
     private static final int MEMBERS = 3;
     private static final int LINES = 5000;

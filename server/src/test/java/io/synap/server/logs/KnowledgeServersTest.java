@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -124,7 +124,7 @@ class KnowledgeServersTest {
     }
 
     @Test
-    @LongClusterSuite
+    @Tag("nightly")
     void eachMemberHasTheChangesOfTheLeadersBeforeIt() throws IOException {
         List<LogServer> members = LogServer.cluster(folder, 3);
         try {

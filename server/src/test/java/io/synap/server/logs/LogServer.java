@@ -8,12 +8,12 @@ import io.synap.analysis.store.LogStore;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.server.Folders;
+import io.synap.server.Ports;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpHeaders;
@@ -136,9 +136,7 @@ public final class LogServer implements AutoCloseable {
     public static List<LogServer> cluster(Path folder, int members, String... sets) throws IOException {
         List<String> nodes = new ArrayList<>();
         for (int i = 0; i < members; i++) {
-            try (ServerSocket free = new ServerSocket(0)) {
-                nodes.add("n" + i + "@127.0.0.1:" + free.getLocalPort());
-            }
+            nodes.add("n" + i + "@127.0.0.1:" + Ports.free());
         }
         return IntStream.range(0, members)
                 .mapToObj(i -> Stream.concat(

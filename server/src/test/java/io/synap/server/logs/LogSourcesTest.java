@@ -11,6 +11,7 @@ import io.synap.analysis.store.ProjectRooms;
 import io.synap.analysis.store.Source;
 import io.synap.client.room.From;
 import io.synap.server.Eventually;
+import io.synap.server.Ports;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -28,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,10 +57,7 @@ class LogSourcesTest {
     }
 
     private int listen(String type) throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, LOOPBACK)) {
-            port = free.getLocalPort();
-        }
+        int port = Ports.free();
         assertThat(create("'id':'s','type':'" + type + "','port':" + port)
                         .ok()
                         .path("state")
@@ -172,6 +171,7 @@ class LogSourcesTest {
     }
 
     @Test
+    @Tag("ci")
     void loggerSendsInEachForm() throws Exception {
         String port = Integer.toString(listen("syslog"));
         List<String> forms =

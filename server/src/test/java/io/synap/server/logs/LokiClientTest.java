@@ -14,13 +14,13 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Loki's own client. The test runs if {@code logcli} is on the PATH. */
 @Timeout(120)
-@EnabledIfSystemProperty(named = "synap.logs", matches = "all")
+@Tag("nightly")
 class LokiClientTest {
     private static final String TILL = "{app=\"till\"}";
     private static final List<String> LINES =

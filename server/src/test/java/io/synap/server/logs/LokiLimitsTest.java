@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Loki's query API at its limits. */
 class LokiLimitsTest {
@@ -87,7 +87,7 @@ class LokiLimitsTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "synap.logs", matches = "all")
+    @Tag("nightly")
     void theLimitOfStreamsCountsOnlyThoseOfTheSelector() {
         LokiProject project = new LokiProject();
         List<Object> streams = IntStream.rangeClosed(0, 10_000)

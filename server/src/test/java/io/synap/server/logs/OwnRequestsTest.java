@@ -100,7 +100,7 @@ class OwnRequestsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void requestsAreDroppedAndCountedWhileTheyCannotBeStored() {
         try (LogServer server = LogServer.start("monitor.paths=[/health]")) {
             EdgeRecords edge =
@@ -127,7 +127,7 @@ class OwnRequestsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void leaderRecordsForwardedRequestsOnceAndFollowersCountTheirOwn(@TempDir Path folder) throws IOException {
         List<LogServer> members = LogServer.cluster(folder, 3, "monitor.paths=[/api/v1/kv/*, /health]");
         try {

@@ -241,7 +241,7 @@ class SchedulesTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void theHealthCheckFailsWithTheReasonAndStoresNothingBeforeItIsUsed() {
         SteppedClock clock = new SteppedClock();
         try (LogServer idle = LogServer.start(clock, "jobs.defaults_paused=false")) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import io.synap.server.logs.Shares.Link;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Share links across a restart, a change of the settings and a change of the leader. */
 @Timeout(300)
-@Tag("slow")
+@Tag("ci")
 class SharingRecoveryTest {
     @TempDir
     Path folder;
@@ -43,7 +42,7 @@ class SharingRecoveryTest {
     }
 
     @Test
-    @LongClusterSuite
+    @Tag("nightly")
     void allMembersAndLeadersShareOneLimit() throws IOException {
         List<LogServer> members = LogServer.cluster(folder, 3);
         try {

@@ -310,7 +310,7 @@ class SharingTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void atTheLimitOfAProjectOnlyALinkThatHasEndedMakesPlace() {
         Shares own = Shares.of(Analyses.of(server));
         Link first = own.create("");

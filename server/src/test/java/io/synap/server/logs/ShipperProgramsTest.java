@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Shippers that are other programs. */
-@EnabledIfSystemProperty(named = "synap.logs", matches = "all")
+@Tag("nightly")
 class ShipperProgramsTest {
     private static final Path NODE_FOLDER = Path.of("target", "shippers").toAbsolutePath();
     private static final String PACKAGES =

@@ -9,13 +9,12 @@ import io.synap.analysis.command.Reply;
 import io.synap.analysis.command.Request;
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
+import io.synap.server.Ports;
 import io.synap.server.tls.TestAuthority;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.URI;
@@ -35,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -297,13 +297,11 @@ class StreamedReplyTest {
     }
 
     @Test
-    @LongClusterSuite
+    @Tag("nightly")
     void throughAnotherMemberOfACluster(@TempDir Path folder) throws IOException {
         List<String> nodes = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
-            try (ServerSocket free = new ServerSocket(0)) {
-                nodes.add("n" + i + "@127.0.0.1:" + free.getLocalPort());
-            }
+            nodes.add("n" + i + "@127.0.0.1:" + Ports.free());
         }
         try (LogServer first = member(folder, "n0", nodes);
                 LogServer second = member(folder, "n1", nodes)) {

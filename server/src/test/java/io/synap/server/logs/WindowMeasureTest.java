@@ -17,9 +17,9 @@ import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -111,7 +111,7 @@ class WindowMeasureTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "synap.logs", matches = "all")
+    @Tag("nightly")
     void oneThreadFoldsAMillionRecords() {
         List<String> countries = List.of("US", "DE", "FR", "BR", "IN", "JP", "GB", "");
         for (int round = 0; round < 4; round++) {

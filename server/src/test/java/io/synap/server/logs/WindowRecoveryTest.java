@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import io.synap.server.process.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
@@ -23,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Windows across a crash and a change of the leader. */
 @Timeout(300)
-@Tag("slow")
+@Tag("ci")
 class WindowRecoveryTest {
     private static final String BATCH =
             "{\"method\":\"GET\",\"path\":\"/a\",\"status\":200,\"duration_ms\":1}\n".repeat(100);
@@ -79,7 +78,7 @@ class WindowRecoveryTest {
     }
 
     @Test
-    @LongClusterSuite
+    @Tag("nightly")
     void eachRecordCountsOnceAcrossChangesOfTheLeader() throws IOException {
         List<LogServer> members = LogServer.cluster(folder, 3);
         try {

@@ -8,12 +8,12 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** {@code synap logs worker} as a process of its own. */
-@EnabledIfSystemProperty(named = "synap.logs", matches = "all")
+@Tag("nightly")
 @Timeout(120)
 class WorkerCommandTest {
     @Test

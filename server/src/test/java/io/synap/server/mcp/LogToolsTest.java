@@ -140,7 +140,7 @@ final class LogToolsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void theSettingsForLinksAndRedactionHold() {
         try (LogServer own = LogServer.start(
                 "http.public_url=https://example.com/synap", "logs.redaction_patterns={order: 'ORD-\\d+'}")) {

@@ -8,7 +8,6 @@ import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.SynapClient;
 import io.synap.client.room.From;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -21,6 +20,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,7 +40,7 @@ class AlertCrashTest {
     }
 
     @Test
-    @LongClusterSuite
+    @Tag("nightly")
     void nextLeaderNotifiesEachGroupOnce() throws IOException {
         try (ClusterProcesses cluster = new ClusterProcesses(folder)) {
             ServerProcess first = cluster.get(cluster.awaitLeader());

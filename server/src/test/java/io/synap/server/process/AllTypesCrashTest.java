@@ -3,10 +3,10 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.Ports;
 import io.synap.server.lifecycle.ProgramServer;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * SIGKILL while all types of keys, transactions and scripts are written. The server must equal one that was never killed, and its
  * replica must equal it. -Dsynap.kills=N sets how often.
  */
-@Tag("slow")
+@Tag("ci")
 @Timeout(300)
 class AllTypesCrashTest {
     private static final int ROUNDS = Integer.getInteger("synap.kills", 2);
@@ -44,10 +44,7 @@ class AllTypesCrashTest {
     @Test
     void stepsSurviveAsAWholeAndReachTheReplica() throws Exception {
         LoggerFactory.getLogger(AllTypesCrashTest.class).info("-Dsynap.seed={}", seed);
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
+        int port = Ports.free();
         String[] settings = {"persistence.fsync=always", "persistence.segment_bytes=1mb", "replication.port=" + port};
         try (ProgramServer reference = new ProgramServer(folder.resolve("reference"), "persistence.segment_bytes=4mb");
                 RespClient expected = new RespClient(reference.respPort())) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.store.Json;
-import io.synap.server.LongClusterSuite;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -21,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,7 +71,7 @@ class AnalysisCrashTest {
     }
 
     @Test
-    @LongClusterSuite
+    @Tag("nightly")
     @Timeout(300)
     void nextLeaderEndsWhatWasAccepted(@TempDir Path folder) throws Exception {
         try (ClusterProcesses cluster = new ClusterProcesses(folder)) {

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import io.synap.server.tls.TestAuthority;
 import java.io.IOException;
 import java.net.URI;
@@ -21,12 +20,13 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Users, keys and tokens of a cluster, which every member must accept, over connections with TLS. */
-@LongClusterSuite
+@Tag("nightly")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterAccountsTest {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -2,7 +2,6 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.LongClusterSuite;
 import io.synap.server.tls.TestAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,13 +10,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A member that starts with a wrong certificate gets no data, and the administrator is told what to do. */
-@LongClusterSuite
+@Tag("nightly")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterCertificateTest {
     private static final int WRONG = 0;

@@ -2,18 +2,18 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The time of a cluster when the clock of a member is wrong. */
-@LongClusterSuite
+@Tag("nightly")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterClockTest {
     private static final int FAST = 0;

@@ -2,16 +2,16 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster begins with the data of a single server, but only if that is wanted. */
-@LongClusterSuite
+@Tag("nightly")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterDataTest {
 

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * -Dsynap.seconds=N sets for how long, -Dsynap.seed=N the faults, and -Dsynap.confirm=lease how the leader reads. From a minute on,
  * members also lose their data, are removed and added again, and their clocks are set.
  */
-@Tag("slow")
+@Tag("ci")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class ClusterHistoryTest {
     private static final long SECONDS = Long.getLong("synap.seconds", 8);

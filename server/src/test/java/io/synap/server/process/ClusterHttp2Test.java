@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.synap.client.tls.TlsFiles;
-import io.synap.server.LongClusterSuite;
 import io.synap.server.tls.TestAuthority;
 import java.io.InputStream;
 import java.net.URI;
@@ -22,12 +21,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Requests with HTTP/2 that a member passes on, and that do not end well. */
-@LongClusterSuite
+@Tag("nightly")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class ClusterHttp2Test {
     private static ClusterProcesses members;

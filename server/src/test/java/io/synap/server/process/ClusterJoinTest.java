@@ -3,19 +3,19 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Servers that join a cluster with wrong settings, or are stopped meanwhile. */
-@LongClusterSuite
 @Timeout(value = 400, unit = TimeUnit.SECONDS)
+@Tag("ci")
 class ClusterJoinTest {
     private static final String ANOTHER_NAME = "which runs; give this server another name (cluster.node)";
 

@@ -7,7 +7,6 @@ import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.Connections;
 import io.synap.cli.command.TerminalInfo;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import io.synap.server.cli.SynapCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -20,6 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 
 /** What an administrator sees and does: the status of a cluster, a planned change of the leader, and other members. */
-@LongClusterSuite
+@Tag("nightly")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterMembersTest {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterMembersTest.class);

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.SynapClient;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +29,7 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.JedisCluster;
 
 /** No request of a client with default settings fails while the leader hands over, or while the members restart in turn. */
-@LongClusterSuite
+@Tag("nightly")
 @Timeout(value = 400, unit = TimeUnit.SECONDS)
 class ClusterPlannedWorkTest {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterPlannedWorkTest.class);

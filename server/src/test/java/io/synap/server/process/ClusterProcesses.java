@@ -1,10 +1,10 @@
 package io.synap.server.process;
 
 import io.synap.server.Eventually;
+import io.synap.server.Ports;
 import io.synap.server.tls.TestAuthority;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -74,16 +74,8 @@ final class ClusterProcesses implements AutoCloseable {
         return new ClusterProcesses(folder, hosts, freePorts(), settings);
     }
 
-    static List<Integer> freePorts() throws IOException {
-        List<ServerSocket> free = new ArrayList<>();
-        for (int i = 0; i < 2 * COUNT_MAX; i++) {
-            free.add(new ServerSocket(0));
-        }
-        List<Integer> ports = free.stream().map(ServerSocket::getLocalPort).toList();
-        for (ServerSocket each : free) {
-            each.close();
-        }
-        return ports;
+    private static List<Integer> freePorts() {
+        return Stream.generate(Ports::free).limit(2 * COUNT_MAX).toList();
     }
 
     String address(int member) {
@@ -182,7 +174,7 @@ final class ClusterProcesses implements AutoCloseable {
 
     /** From its next start on, a member has another port for the others. */
     void move(int member) throws IOException {
-        ports.set(member, freePorts().getFirst());
+        ports.set(member, Ports.free());
     }
 
     /** Changes a bit of the first file of a member that does not run, among those with such a name. */

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.SynapClient;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import io.synap.server.cli.TypedCommands;
 import io.synap.server.mcp.McpClient;
 import java.io.IOException;
@@ -39,7 +38,7 @@ import redis.clients.jedis.exceptions.JedisException;
 
 /** Three servers that agree on every write, while processes are killed and paused, and a disk is lost. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
-@Tag("slow")
+@Tag("ci")
 class ClusterTest {
     private static final int WRITERS = 3;
     private static final int CONFIRMED = 100;
@@ -366,7 +365,7 @@ class ClusterTest {
     }
 
     @Test
-    @LongClusterSuite
+    @Tag("nightly")
     void aMemberThatHasLostItsDiskGetsACopyBeforeItVotes() throws Exception {
         int leader = members.write("a", "1");
         members.awaitOnAll("a", "1");
@@ -387,7 +386,7 @@ class ClusterTest {
 
     /** Files that cannot grow are as bad for a member as a full disk. */
     @Test
-    @LongClusterSuite
+    @Tag("nightly")
     void aMemberThatCannotWriteStopsAndReturns() throws Exception {
         int leader = members.write("a", "1");
         members.awaitOnAll("a", "1");

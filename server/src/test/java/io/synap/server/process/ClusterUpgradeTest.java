@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,13 +11,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members of different versions and with different limits: this version, and one that understands only the first feature level. */
-@LongClusterSuite
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
+@Tag("ci")
 class ClusterUpgradeTest {
     private static final List<String> EARLIER = List.of("env", "JAVA_TOOL_OPTIONS=-Dsynap.feature_level=1");
 

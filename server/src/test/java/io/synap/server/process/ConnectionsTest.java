@@ -2,7 +2,6 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.LongSuite;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -48,7 +47,7 @@ class ConnectionsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void anIdleWebSocketCostsLessThanTwelveKilobytes() throws Exception {
         try (ServerProcess server = ServerProcess.start(folder.resolve("data"), "persistence.enabled=false")) {
             close(open(server.httpPort(), 500, HANDSHAKE, HANDSHAKE_REPLY_BYTES));
@@ -62,7 +61,7 @@ class ConnectionsTest {
     }
 
     @Test
-    @LongSuite
+    @Tag("nightly")
     void churnLeaksNothing() throws Exception {
         try (ServerProcess server = ServerProcess.start(folder.resolve("data"), "persistence.enabled=false")) {
             openAndClose(server.respPort(), 10_000);

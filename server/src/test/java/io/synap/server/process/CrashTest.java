@@ -28,7 +28,7 @@ class CrashTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void atMostTheLastTwoSecondsAreMissingUnderEverysec() throws Exception {
         killRepeatedly(Integer.getInteger("synap.kills", 2), "everysec", 3500, TimeUnit.SECONDS.toNanos(2));
     }

@@ -3,7 +3,6 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import io.synap.server.tls.TestAuthority;
 import java.io.IOException;
 import java.net.URI;
@@ -25,6 +24,7 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +36,7 @@ import org.yaml.snakeyaml.constructor.SafeConstructor;
  * The clusters that the folder {@code docker} describes, with a process instead of each container. They have the same commands,
  * environment and probes; only addresses and folders differ.
  */
-@LongClusterSuite
+@Tag("nightly")
 @Timeout(180)
 class DeployedClusterTest {
     private static final Path DOCKER = Path.of("..", "docker");

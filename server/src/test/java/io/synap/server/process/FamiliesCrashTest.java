@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * SIGKILL at random moments while queues and rooms are in use: an acknowledged message is never lost, an
  * acknowledged ack never comes back, leases, dead letters and what groups have pending return as they were.
  */
-@Tag("slow")
+@Tag("ci")
 class FamiliesCrashTest {
     private static final int ROUNDS = Integer.getInteger("synap.kills", 3);
     private static final int LOAD_MILLIS_MAX = 400;

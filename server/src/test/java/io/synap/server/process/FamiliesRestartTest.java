@@ -2,7 +2,6 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.LongSuite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,7 +23,7 @@ class FamiliesRestartTest {
     Path folder;
 
     @Test
-    @LongSuite
+    @Tag("nightly")
     void aMillionMessagesThatNobodyReadsAreThereAfterAHardStop() throws Exception {
         Path data = folder.resolve("data");
         try (ServerProcess server = ServerProcess.start(

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.Slots;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -18,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Clients use two groups of three members while shards move between them, and leaders are killed or paused; afterwards the cluster must
  * have answered as one server would. -Dsynap.seconds=N sets for how long, and -Dsynap.seed=N the faults.
  */
-@LongClusterSuite
+@Tag("nightly")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class GroupsHistoryTest {
 

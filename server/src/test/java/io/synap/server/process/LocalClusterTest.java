@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code synap cluster local}, as a process with its three child processes. */
-@Tag("slow")
+@Tag("ci")
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LocalClusterTest {
     @TempDir

@@ -9,7 +9,6 @@ import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.SynapClient;
 import io.synap.client.room.From;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -27,6 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -71,7 +71,7 @@ class LogCrashTest {
     }
 
     @Test
-    @LongClusterSuite
+    @Tag("nightly")
     void nextLeaderCountsEachAcceptedLineOnce() throws IOException {
         try (ClusterProcesses cluster = new ClusterProcesses(folder)) {
             assertThat(post(cluster.get(cluster.awaitLeader()), "", "{\"name\":\"shop\"}"))

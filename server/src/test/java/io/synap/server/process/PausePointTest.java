@@ -3,6 +3,7 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.Ports;
 import io.synap.server.process.PauseSchedule.Isolated;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * Holds a thread of a member at a {@link PausePoint} through an election. The cluster must answer as one server would, and a quorum must
  * serve again. -Dsynap.seed=N sets the first seed, and -Dsynap.seeds=N their number.
  */
-@Tag("slow")
+@Tag("ci")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class PausePointTest {
     private static final Duration OUTAGE_MAX = Duration.ofSeconds(90);
@@ -73,9 +74,9 @@ class PausePointTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path folder;
 
-    /** Without a seed, the schedules of the known faults. */
+    /** Without -Dsynap.seeds, the schedules of the known faults. */
     private static List<PauseSchedule> schedules() {
-        if (Long.getLong("synap.seed") == null && Long.getLong("synap.seeds") == null) {
+        if (Long.getLong("synap.seeds") == null) {
             return Stream.concat(
                             Stream.of(Fault.values())
                                     .map(each -> each.schedules().findFirst().orElseThrow()),
@@ -102,7 +103,7 @@ class PausePointTest {
             List<PauseSchedule> migrations =
                     schedules().stream().filter(each -> each.point().migrates()).toList();
             if (!migrations.isEmpty()) {
-                String other = "n1@127.0.0.1:" + ClusterProcesses.freePorts().getFirst();
+                String other = "n1@127.0.0.1:" + Ports.free();
                 try (ServerProcess _ = ServerProcess.start(
                         folder.resolve("group2"), "cluster.enabled=true", "cluster.nodes=[" + other + "]")) {
                     Eventually.untilAskingRarely(
@@ -116,7 +117,7 @@ class PausePointTest {
 
     private void run(ClusterProcesses members, Pauses pauses, List<PauseSchedule> schedules) throws Exception {
         for (PauseSchedule each : schedules) {
-            LOG.info("-Dsynap.seed={}, in {}", each.seed(), folder);
+            LOG.info("-Dsynap.seed={} -Dsynap.seeds=1, in {}", each.seed(), folder);
             assertThat(new PauseRun(members, pauses, each, OUTAGE_MAX).run())
                     .as("%s", each)
                     .isEmpty();
@@ -125,6 +126,7 @@ class PausePointTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("nightly")
     void aSeedFindsEachFaultWithoutTheTermGuard(Fault fault) throws Exception {
         List<String> violations = new ArrayList<>();
         for (PauseSchedule each : fault.schedules().limit(ATTEMPTS_MAX).toList()) {

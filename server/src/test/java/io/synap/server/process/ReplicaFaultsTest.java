@@ -2,8 +2,8 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.Ports;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Replicas that are killed and frozen at any moment of a copy, and a replica that takes over while clients write. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
-@Tag("slow")
+@Tag("ci")
 class ReplicaFaultsTest {
     private static final int ROUNDS = Integer.getInteger("synap.rounds", 2);
     private static final int VALUE_BYTES = 20_000;
@@ -31,12 +31,6 @@ class ReplicaFaultsTest {
     Path folder;
 
     private final List<ServerProcess> started = new ArrayList<>();
-
-    private static int freePort() throws IOException {
-        try (ServerSocket free = new ServerSocket(0)) {
-            return free.getLocalPort();
-        }
-    }
 
     private ServerProcess start(String name, int port, String... settings) {
         List<String> all = new ArrayList<>(List.of(settings));
@@ -53,7 +47,7 @@ class ReplicaFaultsTest {
     void aReplicaThatIsKilledAndFrozenAtAnyMomentBecomesTheSame() throws Exception {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
-        int port = freePort();
+        int port = Ports.free();
         try (ServerProcess primary = start("primary", port);
                 RespClient client = new RespClient(primary.respPort())) {
             for (int i = 0; i < VALUES; i++) {
@@ -82,7 +76,7 @@ class ReplicaFaultsTest {
     void aReplicaWhoseLinkIsCutAtAnyMomentBecomesTheSame() throws Exception {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
-        int port = freePort();
+        int port = Ports.free();
         try (ServerProcess primary = start("primary", port);
                 RespClient client = new RespClient(primary.respPort());
                 FaultProxy network = new FaultProxy(port)) {
@@ -109,8 +103,8 @@ class ReplicaFaultsTest {
 
     @Test
     void aReplicaTakesOverWithEveryWriteThatWaitedForIt() throws Exception {
-        int port = freePort();
-        int next = freePort();
+        int port = Ports.free();
+        int next = Ports.free();
         List<Integer> confirmed = new ArrayList<>();
         ServerProcess replica;
         try (ServerProcess primary = start("first", port);

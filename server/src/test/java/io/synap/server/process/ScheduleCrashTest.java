@@ -8,7 +8,6 @@ import io.synap.analysis.store.Json;
 import io.synap.client.SynapClient;
 import io.synap.client.queue.MessagePage;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -18,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +33,7 @@ class ScheduleCrashTest {
     Path folder;
 
     @Test
-    @LongClusterSuite
+    @Tag("nightly")
     @Timeout(value = 30, unit = TimeUnit.MINUTES)
     void everyTickIsPublishedOnceThroughKillsOfTheLeader() throws IOException {
         int kills = Integer.getInteger("synap.kills", 3);

@@ -1,6 +1,7 @@
 package io.synap.server.process;
 
 import io.synap.server.Eventually;
+import io.synap.server.Ports;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -15,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A Synap server in a process of its own, on ports that the system chose. Its log goes to a file. */
+/** A Synap server in a process of its own, on ports where it can restart. Its log goes to a file. */
 public final class ServerProcess implements AutoCloseable {
     private static final Pattern READY = Pattern.compile("ready .*http=\\S+:(\\d+).*resp=\\S+:(\\d+).*");
     private static final long START_SECONDS_MAX = 120;
@@ -131,10 +132,10 @@ public final class ServerProcess implements AutoCloseable {
                 "replication.port=0"));
         // An option goes before a setting.
         if (Stream.of(settings).noneMatch(each -> each.startsWith("http.port="))) {
-            command.addAll(List.of("--http-port", "0"));
+            command.addAll(List.of("--http-port", Integer.toString(Ports.free())));
         }
         if (Stream.of(settings).noneMatch(each -> each.startsWith("resp.port="))) {
-            command.addAll(List.of("--resp-port", "0"));
+            command.addAll(List.of("--resp-port", Integer.toString(Ports.free())));
         }
         for (String setting : settings) {
             command.add("--set");

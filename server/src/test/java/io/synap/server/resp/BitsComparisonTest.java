@@ -7,11 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Bitmaps, HyperLogLogs and LCS beside Redis. */
+@Tag("ci")
 final class BitsComparisonTest {
 
     private static final int ROUNDS = Integer.getInteger("synap.rounds", 1);

@@ -214,7 +214,7 @@ class BlockedPopsTest {
 
     /** The server has a process of its own, because each side needs a file for each connection. */
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void tenThousandClientsGetOneElementEach(@TempDir Path data) throws IOException {
         int count = 10_000;
         List<Socket> waiting = new ArrayList<>();

@@ -11,11 +11,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Hashes, sets and lists answer as those of Redis, and the deadlines of fields as those of Valkey. */
+@Tag("ci")
 class CollectionComparisonTest {
     private static final int STEPS = 1200;
 

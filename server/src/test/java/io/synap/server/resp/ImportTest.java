@@ -148,7 +148,7 @@ final class ImportTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void valkeyIsCopiedCompletely() throws IOException {
         copyFileAndServer("valkey-server");
     }
@@ -179,7 +179,7 @@ final class ImportTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void whatCannotBeImportedIsReported() throws IOException {
         RedisData redis = startRedis("redis-server");
         redis.addLarge(LARGE_ITEMS);
@@ -209,7 +209,7 @@ final class ImportTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void damagedFileImportsNothing() throws IOException {
         startRedis("redis-server").addSmall();
         byte[] whole = Files.readAllBytes(saved());
@@ -267,7 +267,7 @@ final class ImportTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void importContinuesAfterTheServerHasStopped() throws IOException {
         byte[] file = fileWithLists();
         startSynap();
@@ -287,7 +287,7 @@ final class ImportTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void onlyWhatIsOnTheDiskCounts() throws IOException {
         byte[] file = fileWithLists();
         byte[] cut = Arrays.copyOf(file, file.length / 2);
@@ -310,7 +310,7 @@ final class ImportTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("ci")
     void importContinuesAScan() throws IOException {
         var _ = fileWithLists();
         startSynap("memory.max=16mb");

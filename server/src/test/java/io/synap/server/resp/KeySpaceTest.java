@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Databases, and streams as keys, beside Redis. */
+@Tag("ci")
 class KeySpaceTest {
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
@@ -188,7 +189,6 @@ class KeySpaceTest {
     }
 
     @Test
-    @Tag("slow")
     void aLargeStreamMovesOnlyWithinItsShard() throws IOException {
         try (Peers peers = Peers.redis(2)) {
             RawConnection ours = peers.ours();

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The same commands to Synap and to Redis 7.0, and both tell the same of them, in the same order. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
-@Tag("slow")
+@Tag("ci")
 class KeyspaceNotificationsTest {
     private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
     /** The number of commands that are compared at a time. */

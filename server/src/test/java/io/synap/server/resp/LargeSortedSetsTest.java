@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A sorted set above the limit of stored results, on a server with one event loop. Each member is its own score and rank. */
-@Tag("slow")
+@Tag("ci")
 @Timeout(180)
 final class LargeSortedSetsTest {
     private static final int BATCH = 10_000;

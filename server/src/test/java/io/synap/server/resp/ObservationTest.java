@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What MONITOR, INFO and keyspace notifications show of commands, beside Redis. */
 class ObservationTest {
 
     @Test
+    @Tag("ci")
     void monitorShowsTheSameLines() throws IOException {
         try (Peers peers = Peers.redis(2)) {
             assertThat(monitored(peers.ours())).isEqualTo(monitored(peers.theirs()));
@@ -58,6 +60,7 @@ class ObservationTest {
     }
 
     @Test
+    @Tag("ci")
     void collectionsAndDatabasesPublishTheSameEvents() throws IOException {
         try (Peers peers = Peers.redis(2);
                 RespTestServer server = RespTestServer.start();

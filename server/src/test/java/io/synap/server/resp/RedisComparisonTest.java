@@ -15,11 +15,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The same commands to Synap and to Redis 7.0, and the same bytes from both. Skipped without Redis. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Tag("ci")
 class RedisComparisonTest {
     private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
     private static final int RANDOM_COMMANDS = 8_000;

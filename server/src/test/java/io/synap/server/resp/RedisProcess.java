@@ -1,8 +1,8 @@
 package io.synap.server.resp;
 
+import io.synap.server.Ports;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,10 +29,7 @@ final class RedisProcess implements AutoCloseable {
     }
 
     static @Nullable RedisProcess start(String program, List<String> options) throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
+        int port = Ports.free();
         List<String> command = new ArrayList<>(
                 List.of(program, "--port", "" + port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"));
         command.addAll(options);

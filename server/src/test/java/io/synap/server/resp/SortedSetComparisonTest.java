@@ -8,11 +8,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sorted sets, geo and SORT beside Redis and Valkey. */
+@Tag("ci")
 final class SortedSetComparisonTest {
     private static final int STEPS = Integer.getInteger("synap.steps", 600);
 

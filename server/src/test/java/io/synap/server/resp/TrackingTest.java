@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,6 +70,7 @@ class TrackingTest {
                 "client tracking on bcast prefix a: prefix b:,mset a:1 1 a:2 1 b:1 1 c:1 1",
                 "client tracking on bcast,set a 1,flushall"
             })
+    @Tag("ci")
     void messagesAreThoseOfRedis(String commands) throws IOException {
         try (Peers peers = Peers.redis(3)) {
             for (String command : commands.replace(";", "\r\n").split(",", -1)) {

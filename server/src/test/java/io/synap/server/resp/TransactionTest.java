@@ -14,6 +14,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,6 +52,7 @@ class TransactionTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
+    @Tag("ci")
     void repliesAreThoseOfRedis(int version) throws IOException {
         try (Peers peers = Peers.redis(version)) {
             peers.play("/resp/transactions.txt");

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What clients see of a shard that moves. Each test uses a shard of its own, by the part in braces. */
 @Timeout(120)
-@Tag("slow")
+@Tag("ci")
 class MovedShardTest {
 
     private static TwoGroups groups;

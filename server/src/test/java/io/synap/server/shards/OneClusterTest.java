@@ -11,7 +11,6 @@ import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.protocol.state.Placement;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import io.synap.server.process.RespClient;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -49,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("slow")
+@Tag("ci")
 class OneClusterTest {
     private static final String ADMIN = basic("ann", "password1");
 
@@ -346,7 +345,7 @@ class OneClusterTest {
 
     @Test
     @Order(Integer.MAX_VALUE - 1)
-    @LongClusterSuite
+    @Tag("nightly")
     void groupThatLetsEverybodyInServesNobody(@TempDir Path empty) throws IOException {
         groups.authorize(ADMIN);
         groups.stop(2);

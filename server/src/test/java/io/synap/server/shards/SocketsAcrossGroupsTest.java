@@ -18,7 +18,6 @@ import io.synap.client.wire.Arguments;
 import io.synap.client.wire.WireEvent;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
-import io.synap.server.LongClusterSuite;
 import io.synap.server.process.RespClient;
 import io.synap.server.value.JsonInput;
 import java.io.IOException;
@@ -42,6 +41,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Clients with open connections to group 1 use the shards of both groups. Each test has a shard of its own. */
 @Timeout(60)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@LongClusterSuite
+@Tag("nightly")
 class SocketsAcrossGroupsTest {
 
     private static final String KEY = "the key of the administrator";

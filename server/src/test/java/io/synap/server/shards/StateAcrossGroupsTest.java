@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Function libraries, settings and the token secret are the same in all shard groups. */
 @Timeout(120)
-@Tag("slow")
+@Tag("ci")
 class StateAcrossGroupsTest {
     @TempDir
     Path folder;

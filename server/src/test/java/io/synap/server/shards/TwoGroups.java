@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.Slots;
 import io.synap.server.Eventually;
+import io.synap.server.Ports;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
@@ -13,7 +14,6 @@ import io.synap.server.node.Role;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A cluster of two groups in this process, with one member each. Group 1 has all shards at first. Thread-safe. */
@@ -47,12 +48,7 @@ public final class TwoGroups implements AutoCloseable {
     public TwoGroups(Path folder, String... settings) throws IOException {
         this.folder = folder;
         this.settings = List.of(settings);
-        List<ServerSocket> free =
-                List.of(new ServerSocket(0), new ServerSocket(0), new ServerSocket(0), new ServerSocket(0));
-        for (ServerSocket each : free) {
-            ports.add(each.getLocalPort());
-            each.close();
-        }
+        Stream.generate(Ports::free).limit(4).forEach(ports::add);
         start(1);
         start(2);
         awaitLeader(1);

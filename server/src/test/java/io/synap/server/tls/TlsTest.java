@@ -15,7 +15,6 @@ import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
-import io.synap.server.LongSuite;
 import io.synap.server.cli.SynapCommand;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
@@ -46,6 +45,7 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -272,7 +272,7 @@ class TlsTest {
 
     /** The limit is ten seconds. */
     @Test
-    @LongSuite
+    @Tag("nightly")
     void aHandshakeThatDoesNotEndIsCutOff() throws Exception {
         start();
         try (Socket http = new Socket(InetAddress.getLoopbackAddress(), httpPort());

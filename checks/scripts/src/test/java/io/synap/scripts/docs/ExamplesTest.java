@@ -32,7 +32,7 @@ import org.junit.jupiter.api.TestInstance;
  * and must print what the comments behind its {@code print} calls say. Commands after {@code $} must print the lines below
  * them. {@link Block} has the marks for exceptions.
  */
-@Tag("slow")
+@Tag("ci")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ExamplesTest {
     /** The recipe of the outage needs the package, so {@code packages/test outage} runs it. */

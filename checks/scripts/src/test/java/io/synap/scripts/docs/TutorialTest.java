@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Types every command of the README and docs/tutorial.md from top to bottom, and compares what is printed. */
-@Tag("slow")
+@Tag("ci")
 final class TutorialTest {
     private static final String RESTART = "start it again";
 
