@@ -147,7 +147,15 @@ final class Recovery {
                     "the log in " + directory + " starts after the end of the snapshots",
                     "The operations in between would be lost.");
         }
-        long from = Math.max(first, 0);
+        // The manifest's segment can end with a torn mark, even if the snapshot contains all its operations.
+        LogScan scan = scan(numbers, Math.clamp(first, 0, manifest.segmentAtLeast()));
+        boolean isDamaged = scan.ending() instanceof LogEnding.Broken || !base.isWithin(scan.sequences());
+        // Damage before the first needed segment loses nothing.
+        boolean isHarmless = manifest.segmentAtLeast() < first && scan.end().segment() < first;
+        return isDamaged && isHarmless ? scan(numbers, first) : scan;
+    }
+
+    private LogScan scan(List<Long> numbers, long from) throws IOException {
         return new LogScanner(files, directory, this::replayOne)
                 .scan(numbers.stream().filter(number -> number >= from).toList());
     }

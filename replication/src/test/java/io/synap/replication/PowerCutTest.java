@@ -6,6 +6,7 @@ import io.synap.protocol.Slots;
 import io.synap.replication.backup.Backup;
 import io.synap.replication.backup.Restore;
 import io.synap.replication.doctor.Doctor;
+import io.synap.replication.doctor.Examination;
 import io.synap.replication.files.SimulatedFiles;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.snapshot.ManifestFile;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -97,11 +99,11 @@ final class PowerCutTest {
                     }
                     // The power cut affected the node's threads after the start had returned.
                     node.abandon();
-                    files.restorePower(random);
+                    files.restorePower(new Random(random.nextLong()));
                 } catch (StartRefusedException e) {
                     throw e;
                 } catch (IOException e) {
-                    files.restorePower(random);
+                    files.restorePower(new Random(random.nextLong()));
                 }
             }
         }
@@ -117,10 +119,10 @@ final class PowerCutTest {
             switch (random.nextInt(6)) {
                 case 0 ->
                     untilDone(() -> {
-                        boolean damaged = new Doctor(files, Clock.systemUTC(), random)
-                                .repair(directory)
-                                .isDamaged();
-                        assertThat(damaged).isFalse();
+                        Examination examination = new Doctor(files, Clock.systemUTC(), random).repair(directory);
+                        assertThat(examination.isDamaged())
+                                .as(examination.describe())
+                                .isFalse();
                     });
                 case 1 -> copy(target, () -> Backup.create(directory, files, target));
                 case 2 -> {
@@ -157,7 +159,7 @@ final class PowerCutTest {
                     if (files.hasPower()) {
                         throw e;
                     }
-                    files.restorePower(random);
+                    files.restorePower(new Random(random.nextLong()));
                 }
             }
         }
@@ -171,6 +173,13 @@ final class PowerCutTest {
     @EnumSource(FsyncPolicy.class)
     void syncedDataSurvivesPowerCuts(FsyncPolicy policy) {
         Seeds.run(15, seed -> live(policy, seed));
+    }
+
+    @ParameterizedTest
+    @EnumSource(FsyncPolicy.class)
+    @Tag("nightly")
+    void syncedDataSurvivesManyPowerCuts(FsyncPolicy policy) {
+        Seeds.run(300, seed -> live(policy, seed));
     }
 
     private static void live(FsyncPolicy policy, long seed) {
@@ -251,7 +260,7 @@ final class PowerCutTest {
         if (cut) {
             files.cutPower();
             node.abandon();
-            files.restorePower(random);
+            files.restorePower(new Random(random.nextLong()));
             return;
         }
         if (random.nextBoolean()) {
@@ -267,7 +276,7 @@ final class PowerCutTest {
         }
         files.cutPowerAfter(Long.MAX_VALUE);
         if (!files.hasPower()) {
-            files.restorePower(random);
+            files.restorePower(new Random(random.nextLong()));
         }
     }
 
@@ -282,7 +291,7 @@ final class PowerCutTest {
             Conditions.awaitTrue(() -> node.log().storedEnd().isAfter(node.log().storedSynced()));
             files.cutPowerAfter(seed % 4);
             node.abandon();
-            files.restorePower(random);
+            files.restorePower(new Random(random.nextLong()));
             try (TestNode after = new TestNode(files, FsyncPolicy.ALWAYS, 1)) {
                 assertThat(after.state().operations(3)).isEqualTo(1);
             }

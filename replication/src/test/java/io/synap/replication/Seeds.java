@@ -13,7 +13,7 @@ public final class Seeds {
             try {
                 test.accept(seed);
             } catch (RuntimeException | Error e) {
-                throw new AssertionError("repeat with -Dsynap.seed=" + seed, e);
+                throw new AssertionError("repeat with -Dsynap.seed=" + seed + ": " + e, e);
             }
         }
     }

@@ -42,6 +42,10 @@ public final class Backup {
         SnapshotInfo newest = manifest.snapshots().getFirst();
         LogPosition end = persistence.log().storedSynced();
         List<Long> segments = persistence.log().segmentsFrom(newest.sequences());
+        if (segments.getFirst() > end.segment()) {
+            // The segment that starts at the snapshot is not durable yet.
+            segments = List.of(end.segment());
+        }
         return new CopyJob(files, persistence.directory(), target)
                 .run(
                         manifest.withSnapshots(List.of(newest))

@@ -372,6 +372,8 @@ final class SegmentChain implements Closeable {
     /** Deletes the segments before {@code kept} that contain only operations up to these sequences. */
     int trim(SequenceVector sequences, long kept) throws IOException {
         long needed = Math.min(kept, segmentsFrom(sequences).getFirst());
+        // The start of a later segment is not durable, so a power cut could leave no log at all.
+        needed = Math.min(needed, known().segment());
         int deleted = 0;
         while (true) {
             LiveSegment oldest;

@@ -1,0 +1,112 @@
+package io.synap.replication;
+
+import static io.synap.replication.Conditions.awaitTrue;
+import static io.synap.replication.TestNode.DIRECTORY;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.replication.backup.Backup;
+import io.synap.replication.doctor.Doctor;
+import io.synap.replication.doctor.Examination;
+import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.log.SegmentNames;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+/** A segment starts exactly where a snapshot ends, and the log has not been synced since. */
+final class UnsyncedSegmentTest {
+    private static final int POWER_CUTS = 40;
+
+    private final Random random = new Random(1);
+
+    @Test
+    void aTornMarkInThePreviousSegmentIsRemoved() throws IOException {
+        for (int cut = 0; cut < POWER_CUTS; cut++) {
+            SimulatedFiles files = new SimulatedFiles();
+            TestNode node = stepped(files);
+            // With this size, the next mark lies in two sectors.
+            node.set(3, "a", new byte[369]);
+            snapshot(node);
+            node.set(4, "b", new byte[7_000]);
+            node.log().step();
+            assertThat(node.log().storedEnd().segment()).isEqualTo(2);
+
+            assertSurvivesPowerCut(node, files);
+        }
+    }
+
+    @Test
+    void thePreviousSegmentIsNotTrimmed() throws IOException {
+        for (int cut = 0; cut < POWER_CUTS; cut++) {
+            SimulatedFiles files = new SimulatedFiles();
+            TestNode node = stepped(files);
+            node.set(3, "a", new byte[1]);
+            snapshot(node);
+            node.log().requestSegment();
+            node.log().step();
+            snapshot(node);
+
+            assertSurvivesPowerCut(node, files);
+        }
+    }
+
+    @Test
+    void damageInThePreviousSegmentDoesNotPreventTheStart() throws IOException {
+        SimulatedFiles files = new SimulatedFiles();
+        TestNode node = stepped(files);
+        node.set(3, "a", new byte[1_000]);
+        snapshot(node);
+        long withinTheValue = node.log().storedSynced().offset() - 500;
+        node.log().requestSegment();
+        node.log().step();
+        snapshot(node);
+        files.killProcess();
+        node.abandon();
+        files.flip(SegmentNames.path(DIRECTORY, 1), 8 * withinTheValue);
+
+        try (TestNode after = stepped(files)) {
+            assertThat(after.state().operations(3)).isOne();
+        }
+    }
+
+    @Test
+    void anOnlineBackupContainsThePreviousSegment() throws IOException {
+        SimulatedFiles files = new SimulatedFiles();
+        Path backup = Path.of("/backup");
+        try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
+            node.awaitSynced(node.set(3, "a", new byte[1]));
+            node.log().requestSegment();
+            awaitTrue(() -> node.log().storedEnd().segment() == 2);
+            Backup.create(node.persistence(), files, backup);
+        }
+        try (TestNode copy = new TestNode(backup, files, TestNode.options(FsyncPolicy.OS), 2)) {
+            assertThat(copy.state().operations(3)).isOne();
+        }
+    }
+
+    private TestNode stepped(SimulatedFiles files) throws IOException {
+        PersistenceOptions usual = TestNode.options(FsyncPolicy.EVERYSEC);
+        PersistenceOptions options = new PersistenceOptions(usual.log().inSteps(), usual.snapshots(), 1);
+        return new TestNode(DIRECTORY, files, options, random.nextLong());
+    }
+
+    private static void snapshot(TestNode node) {
+        var taken = node.persistence().snapshots().snapshotNow();
+        node.persistence().snapshots().step();
+        assertThat(taken).isCompleted();
+    }
+
+    private void assertSurvivesPowerCut(TestNode node, SimulatedFiles files) throws IOException {
+        files.cutPower();
+        node.abandon();
+        files.restorePower(random);
+        try (TestNode after = stepped(files)) {
+            assertThat(after.state().operations(3)).isOne();
+        }
+        Examination examination = new Doctor(files, Clock.systemUTC(), random).examine(DIRECTORY);
+        assertThat(examination.isDamaged()).as(examination.describe()).isFalse();
+    }
+}
