@@ -34,6 +34,7 @@ public final class Listener implements AutoCloseable {
         while (!listener.isClosed()) {
             try {
                 Socket socket = listener.accept();
+                socket.setTcpNoDelay(true);
                 Thread.ofPlatform().daemon().start(() -> serve.accept(socket));
             } catch (IOException closed) {
                 return;

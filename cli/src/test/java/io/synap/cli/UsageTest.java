@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -105,10 +106,13 @@ final class UsageTest {
     @Test
     void aMissingServerIsReportedAtOnce() throws IOException {
         int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        // The local port of a connection refuses connections, and no other process can take it.
+        try (ServerSocket peer = new ServerSocket(0, 1, loopback);
+                Socket held = new Socket(loopback, peer.getLocalPort(), loopback, 0)) {
+            port = held.getLocalPort();
+            assertThat(run("kv", "get", "a", "--server", "127.0.0.1:" + port)).isEqualTo(4);
         }
-        assertThat(run("kv", "get", "a", "--server", "127.0.0.1:" + port)).isEqualTo(4);
         assertThat(errors()).isEqualTo("""
             error: NOT_CONNECTED no server at 127.0.0.1:%d (Connection refused)
             hint: is the server running, and are the endpoints right?

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 final class BatchesTest {
     @AutoClose
-    private final Receiver receiver = new Receiver(0);
+    private final Receiver receiver = Receiver.belowEphemeralPorts();
 
     private final List<Exception> errors = new CopyOnWriteArrayList<>();
     private final RequestMonitor.Builder options = receiver.monitor()

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +24,9 @@ final class Receiver implements AutoCloseable {
     static final ConditionFactory SOON =
             await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(2));
 
+    private static final int PORT_MIN = 13_000;
+    private static final int PORT_MAX = 13_099;
+
     /** Status and body for the next batches, which are not kept. With the status 0 a batch gets no answer. */
     final Queue<String> answers = new ConcurrentLinkedQueue<>();
 
@@ -33,6 +37,19 @@ final class Receiver implements AutoCloseable {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
         server.createContext("/api/v1/projects/shop/requests", this::handle);
         server.start();
+    }
+
+    /** Its port can be bound again after a close, because no bind to port 0 gets it. */
+    static Receiver belowEphemeralPorts() throws IOException {
+        for (int port = PORT_MIN; ; port++) {
+            try {
+                return new Receiver(port);
+            } catch (BindException inUse) {
+                if (port == PORT_MAX) {
+                    throw inUse;
+                }
+            }
+        }
     }
 
     int port() {

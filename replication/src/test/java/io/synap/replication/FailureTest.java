@@ -85,7 +85,7 @@ final class FailureTest {
             files.fillUpAfter(0);
             for (LogRoom room : new LogRoom[] {LogRoom.REMOVALS_ONLY, LogRoom.NONE}) {
                 while (node.log().room().compareTo(room) < 0) {
-                    long position = node.set(0, "a" + written++, new byte[100]);
+                    long position = node.set(0, "a" + written++, new byte[400]);
                     node.log().requestSync();
                     // Data that was accepted just before the disk was known to be full waits for space.
                     Conditions.awaitTrue(

@@ -12,6 +12,7 @@ import io.synap.protocol.state.ImageOverrunException;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.files.NativeBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -21,7 +22,14 @@ import org.jspecify.annotations.Nullable;
 
 /** A simple state machine with one map for each shard. Thread-safe: each shard has a lock. */
 public final class FakeState implements StateMachine {
-    private record Value(Bytes bytes, long version) {}
+    private record Value(Bytes bytes, long version) {
+        /** One character per byte. Escaping random bytes would take most of the time of a test. */
+        @Override
+        public String toString() {
+            byte[] content = bytes.toArray();
+            return version + ":" + content.length + ":" + new String(content, StandardCharsets.ISO_8859_1);
+        }
+    }
 
     private static final class Shard {
         private final Map<String, Value> values = new TreeMap<>();

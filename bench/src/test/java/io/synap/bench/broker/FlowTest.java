@@ -2,6 +2,7 @@ package io.synap.bench.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -18,6 +19,16 @@ class FlowTest {
         final AtomicLong held = new AtomicLong();
         final AtomicLong highest = new AtomicLong();
         final AtomicLong open = new AtomicLong();
+        final AtomicLong batches = new AtomicLong();
+
+        /** Read at both ends of the measurement, which thus contains more messages than can be in transit. */
+        long cpuAfterProgress() {
+            long enough = batches.get() + 100;
+            await().atMost(Duration.ofMinutes(1))
+                    .pollInterval(Duration.ofMillis(5))
+                    .until(() -> batches.get() >= enough);
+            return 0;
+        }
 
         Publisher publisher() {
             open.incrementAndGet();
@@ -25,6 +36,7 @@ class FlowTest {
                 @Override
                 public void publish(int count) {
                     highest.accumulateAndGet(held.addAndGet(count), Math::max);
+                    batches.incrementAndGet();
                 }
 
                 @Override
@@ -59,7 +71,7 @@ class FlowTest {
     void allPublishedMessagesAreTakenAndTheirNumberInTransitIsLimited() throws IOException, InterruptedException {
         Counter queue = new Counter();
         Flow.Plan plan = new Flow.Plan(2, 1, BATCH, 64, Duration.ZERO, WINDOW);
-        Flow.Outcome outcome = new Flow(plan, queue::publisher, queue::taker, () -> 0).run();
+        Flow.Outcome outcome = new Flow(plan, queue::publisher, queue::taker, queue::cpuAfterProgress).run();
 
         assertThat(outcome.published()).isPositive().isEqualTo(outcome.taken());
         assertThat(outcome.perSecond()).isPositive();
@@ -75,7 +87,7 @@ class FlowTest {
     void withoutTakersConfirmedMessagesCount() throws IOException, InterruptedException {
         Counter queue = new Counter();
         Flow.Plan plan = new Flow.Plan(2, 0, BATCH, 1, Duration.ZERO, WINDOW);
-        Flow.Outcome outcome = new Flow(plan, queue::publisher, queue::taker, () -> 0).run();
+        Flow.Outcome outcome = new Flow(plan, queue::publisher, queue::taker, queue::cpuAfterProgress).run();
 
         assertThat(outcome.taken()).isZero();
         assertThat(outcome.published()).isEqualTo(queue.held.get());

@@ -2,6 +2,7 @@ package io.synap.bench.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
 
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -14,14 +15,39 @@ class OpenLoopTest {
     private static final double RATE = 2_000;
     private static final Duration STALL = Duration.ofMillis(300);
 
+    /** Knows how long it really was open: on a busy machine a window closes late. */
+    private static final class TimedWindow implements Window {
+        private final Window window = Window.of(Duration.ofMillis(500));
+        private long beginNanos;
+        private long endNanos;
+
+        @Override
+        public void begin(long nowNanos) {
+            beginNanos = nowNanos;
+            window.begin(nowNanos);
+        }
+
+        @Override
+        public boolean open(long nowNanos) {
+            endNanos = nowNanos;
+            return window.open(nowNanos);
+        }
+
+        long scheduled() {
+            return Math.round((endNanos - beginNanos) * RATE / 1e9);
+        }
+    }
+
+    private final TimedWindow window = new TimedWindow();
+
     @Test
     void aStallCountsForEveryRequestItDelayed() throws IOException {
-        // The warm-up has 2,000 requests; the stall starts in the middle of the measured two seconds.
-        try (FakeRespServer server = new FakeRespServer("+OK\r\n", 4_000, STALL)) {
-            OpenLoop.Outcome outcome = run(server, Duration.ofSeconds(2));
+        // The stall starts at request 200 of 1,000.
+        try (FakeRespServer server = new FakeRespServer("+OK\r\n", 200, STALL)) {
+            OpenLoop.Outcome outcome = run(server, Duration.ZERO);
             Histogram latency = outcome.latencyNanos();
 
-            assertThat(latency.getTotalCount()).isBetween(3_950L, 5_900L);
+            assertThat(latency.getTotalCount()).isCloseTo(window.scheduled(), within(2L));
             assertThat(latency.getValueAtPercentile(99.9)).isGreaterThan(STALL.toNanos() * 9 / 10);
             // A closed loop would have counted only one slow request per connection, which is four.
             long slow = latency.getCountBetweenValues(TimeUnit.MILLISECONDS.toNanos(100), Long.MAX_VALUE);
@@ -32,11 +58,11 @@ class OpenLoopTest {
     @Test
     void everyRequestOfTheScheduleIsSentAndAnswered() throws IOException {
         try (FakeRespServer server = FakeRespServer.answering("$2\r\nhi\r\n")) {
-            OpenLoop.Outcome outcome = run(server, Duration.ofMillis(500));
+            OpenLoop.Outcome outcome = run(server, Duration.ofMillis(100));
 
-            // On a busy machine the window closes late. With the warm-up there would be 3,000.
-            assertThat(outcome.latencyNanos().getTotalCount()).isBetween(980L, 2_900L);
-            assertThat(server.commands()).isGreaterThanOrEqualTo(2_980);
+            // The 200 requests of the warm-up are sent, but not measured.
+            assertThat(outcome.latencyNanos().getTotalCount()).isCloseTo(window.scheduled(), within(2L));
+            assertThat(server.commands()).isGreaterThanOrEqualTo(1_200);
             assertThat(outcome.generatorCores()).isLessThan(1);
         }
     }
@@ -44,7 +70,7 @@ class OpenLoopTest {
     @Test
     void anErrorReplyEndsTheMeasurement() throws IOException {
         try (FakeRespServer server = FakeRespServer.answering("-OOM no room\r\n")) {
-            assertThatThrownBy(() -> run(server, Duration.ofSeconds(1)))
+            assertThatThrownBy(() -> run(server, Duration.ZERO))
                     .isInstanceOf(MeasurementException.class)
                     .hasMessageContaining("OOM no room");
         }
@@ -53,11 +79,11 @@ class OpenLoopTest {
     @Test
     void aMissingKeyEndsTheMeasurement() throws IOException {
         try (FakeRespServer server = FakeRespServer.answering("$-1\r\n")) {
-            assertThatThrownBy(() -> run(server, Duration.ofSeconds(1))).hasMessageContaining("missing");
+            assertThatThrownBy(() -> run(server, Duration.ZERO)).hasMessageContaining("missing");
         }
     }
 
-    private static OpenLoop.Outcome run(FakeRespServer server, Duration duration) throws IOException {
-        return new OpenLoop(new OpenLoop.Plan(server.port(), RATE, 4, 1_000)).run(Window.of(duration));
+    private OpenLoop.Outcome run(FakeRespServer server, Duration warmUp) throws IOException {
+        return new OpenLoop(new OpenLoop.Plan(server.port(), RATE, 4, 1_000, 20, Traffic.KEYS, warmUp)).run(window);
     }
 }

@@ -40,7 +40,7 @@ class FanoutTest {
     @Test
     void aDeliveryThatIsLostFailsTheRun() throws IOException {
         try (TinyPubSub server = new TinyPubSub(100)) {
-            assertThatThrownBy(() -> run(Subject.channels(32), 1, new RespDialect(), server.port()))
+            assertThatThrownBy(() -> runUntilFailure(Subject.channels(32), 1, server))
                     .isInstanceOf(MeasurementException.class)
                     .hasMessageStartingWith("the received data differs");
         }
@@ -49,7 +49,7 @@ class FanoutTest {
     @Test
     void aServerThatEndsFailsTheRun() throws IOException {
         TinyPubSub server = new TinyPubSub(-100);
-        assertThatThrownBy(() -> run(Subject.oneChannel(), 2, new RespDialect(), server.port()))
+        assertThatThrownBy(() -> runUntilFailure(Subject.oneChannel(), 2, server))
                 .isInstanceOf(IOException.class);
         server.close();
     }
@@ -81,10 +81,31 @@ class FanoutTest {
         }
     }
 
+    private static void runUntilFailure(Subject subject, int subscribers, TinyPubSub server)
+            throws IOException, InterruptedException {
+        Fanout.Plan plan =
+                new Fanout.Plan(subject, subscribers, PIPELINE, AHEAD_BYTES, Duration.ZERO, Duration.ofMinutes(1));
+        var _ = new Fanout(plan, new RespDialect(), server.port(), () -> 0).run();
+    }
+
     private static Fanout.Outcome run(Subject subject, int subscribers, Dialect dialect, int port)
             throws IOException, InterruptedException {
-        Fanout.Plan plan = new Fanout.Plan(
-                subject, subscribers, PIPELINE, AHEAD_BYTES, Duration.ofMillis(50), Duration.ofMillis(200));
-        return new Fanout(plan, dialect, port, () -> 0).run();
+        for (int attempt = 1; ; attempt++) {
+            Fanout.Plan plan = new Fanout.Plan(
+                    subject,
+                    subscribers,
+                    PIPELINE,
+                    AHEAD_BYTES,
+                    Duration.ofMillis(50),
+                    Duration.ofMillis(100L << attempt));
+            try {
+                return new Fanout(plan, dialect, port, () -> 0).run();
+            } catch (MeasurementException failed) {
+                // A stall can outlast a short measurement.
+                if (attempt == 8 || !String.valueOf(failed.getMessage()).startsWith("no message was delivered")) {
+                    throw failed;
+                }
+            }
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.synap.bench.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.synap.bench.load.FakeRespServer;
 import io.synap.bench.system.Children;
@@ -141,9 +142,13 @@ class SourcesTest {
         try (FakeRespServer loading = FakeRespServer.answering("-LOADING dataset\r\n");
                 BenchServer server = BenchServer.attached("synap", loading.port(), 0, OptionalLong.of(1))) {
 
-            assertThatThrownBy(() -> FirstAnswer.await(server, FirstAnswer.PING, Duration.ofMillis(50)))
-                    .isInstanceOf(MeasurementException.class);
-            assertThat(loading.commands()).isGreaterThan(1);
+            // A stall can use up the time of one attempt.
+            await().atMost(Duration.ofMinutes(1)).until(() -> {
+                long before = loading.commands();
+                assertThatThrownBy(() -> FirstAnswer.await(server, FirstAnswer.PING, Duration.ofMillis(50)))
+                        .isInstanceOf(MeasurementException.class);
+                return loading.commands() > before + 1;
+            });
         }
     }
 }

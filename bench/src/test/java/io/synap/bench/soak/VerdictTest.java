@@ -52,7 +52,7 @@ class VerdictTest {
         Load stallsOnce = () -> {
             if (run.findings().count(Kind.STEP) == 0) {
                 long began = System.nanoTime();
-                await().until(() -> System.nanoTime() - began > stall.toNanos());
+                await().atMost(Duration.ofMinutes(1)).until(() -> System.nanoTime() - began > stall.toNanos());
             } else {
                 end.countDown();
             }

@@ -14,6 +14,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
 
 /**
  * A WebSocket connection to one of several endpoints, which is opened again when it is lost. Thread-safe.
@@ -30,7 +31,8 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
     private final WebSocketOptions options;
     private final List<CallObserver> observers;
     private final Dialer dialer;
-    private final Outbound outbound;
+    private final LongSupplier timerNanos;
+    final Outbound outbound;
     private final Feeds feeds;
     private final ClientThread link = new ClientThread(this::keepConnected, "synap-client-link");
     private final ClientThread sender;
@@ -57,6 +59,13 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
      * @param observers notified of connections only
      */
     public WebSocketTransport(WebSocketOptions options, Duration feedDeadline, List<CallObserver> observers) {
+        this(options, feedDeadline, observers, System::nanoTime);
+    }
+
+    /** With the clock of the timer, which decides when deadlines and timeouts expire. */
+    WebSocketTransport(
+            WebSocketOptions options, Duration feedDeadline, List<CallObserver> observers, LongSupplier timerNanos) {
+        this.timerNanos = timerNanos;
         this.options = options;
         this.observers = GuardedObserver.all(observers);
         this.dialer = new Dialer(
@@ -229,7 +238,7 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
     private void watch() {
         while (!isClosed()) {
             try {
-                failOverdue(System.nanoTime());
+                failOverdue(timerNanos.getAsLong());
             } catch (RuntimeException | Error unexpected) {
                 LOG.log(System.Logger.Level.ERROR, "the timer continues after an error", unexpected);
             }

@@ -1,8 +1,8 @@
 package io.synap.client.live;
 
+import static io.synap.client.Waiting.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;

@@ -5,6 +5,7 @@ import static io.synap.client.websocket.Clients.failure;
 import static io.synap.client.websocket.Clients.result;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.client.Waiting;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.error.UnavailableException;
 import io.synap.client.transport.Call;
@@ -23,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -80,6 +80,7 @@ final class BoundsTest {
                         wire.answer(each);
                     }
                     waits.clear();
+                    waiting.set(0);
                     wire.answer(asked.id());
                 }
             }
@@ -97,12 +98,12 @@ final class BoundsTest {
                 client.send(call);
                 waits.add(call);
             }
-            Awaitility.await().until(() -> waiting.get() == InFlight.WAITS_MAX);
+            Waiting.await().until(() -> waiting.get() == InFlight.WAITS_MAX);
             assertThat(result(call(client, Clients.READ))).isEqualTo("done");
             for (Call<Value> each : waits.subList(0, InFlight.WAITS_MAX)) {
                 assertThat(result(each)).isEqualTo("done");
             }
-            Awaitility.await().until(() -> waiting.get() == InFlight.WAITS_MAX);
+            Waiting.await().until(() -> waiting.get() == InFlight.WAITS_MAX);
             assertThat(result(call(client, Clients.READ))).isEqualTo("done");
             for (Call<Value> each : waits) {
                 assertThat(result(each)).isEqualTo("done");
@@ -130,10 +131,10 @@ final class BoundsTest {
             });
             client.send(first);
             // A thread that waits for the call itself can be the one that runs its callback.
-            Awaitility.await().until(() -> fromCallback.size() == 10);
+            Waiting.await().until(() -> fromCallback.size() == 10);
 
             // Two wait and two are in flight. The sender makes room at any moment, so the last call can be one of them.
-            Awaitility.await()
+            Waiting.await()
                     .until(() -> fromCallback.stream().filter(Call::isDone).count() >= 6);
             for (Call<Value> refused :
                     fromCallback.stream().filter(Call::isDone).toList()) {
@@ -151,15 +152,14 @@ final class BoundsTest {
         try (ScriptedServer server =
                         new ScriptedServer(wire -> wire.performHandshake().ignoreAll());
                 WebSocketTransport client = Clients.of(server, 2)) {
+            Waiting.await().until(client::isConnected);
+            // Two are in flight and two wait.
+            for (int i = 0; i < 4; i++) {
+                var _ = call(client, Clients.WRITE);
+            }
             CompletableFuture<Call<Value>> last = new CompletableFuture<>();
-            Thread caller = Thread.ofPlatform().start(() -> {
-                Call<Value> call;
-                do {
-                    call = call(client, Clients.WRITE);
-                } while (!Thread.currentThread().isInterrupted());
-                last.complete(call);
-            });
-            Awaitility.await().until(() -> caller.getState() == Thread.State.TIMED_WAITING);
+            Thread caller = Thread.ofPlatform().start(() -> last.complete(call(client, Clients.WRITE)));
+            Waiting.await().until(() -> caller.getState() == Thread.State.TIMED_WAITING);
             caller.interrupt();
             assertThat(failure(last.get(30, TimeUnit.SECONDS))).isInstanceOf(UnavailableException.class);
             assertThat(failure(last.get()).code()).isEqualTo("INTERRUPTED");
@@ -169,8 +169,9 @@ final class BoundsTest {
 
     @Test
     void withoutAConnectionNoCallBlocksItsCaller() throws Exception {
-        try (ScriptedServer server = new ScriptedServer(ServerWire::ignoreAll);
+        try (ScriptedServer server = new ScriptedServer(ServerWire::reset);
                 WebSocketTransport client = Clients.of(server, 4)) {
+            server.awaitAccepted(2);
             List<Call<Value>> calls = new ArrayList<>();
             for (int i = 0; i < 5; i++) {
                 calls.add(call(client, Clients.WRITE));
@@ -227,7 +228,7 @@ final class BoundsTest {
         };
         try (ScriptedServer server = new ScriptedServer(script);
                 WebSocketTransport client = Clients.of(server, 4)) {
-            Awaitility.await().until(client::isConnected);
+            Waiting.await().until(client::isConnected);
             for (int i = 0; i < 20; i++) {
                 assertThat(call(client, Clients.WRITE).cancel(true)).isTrue();
             }

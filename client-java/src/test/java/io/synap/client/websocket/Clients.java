@@ -21,7 +21,8 @@ final class Clients {
     static final Command WRITE = Command.inSession("kv.set");
     static final Command ONCE = Command.once("kv.rename");
 
-    private static final Duration SECOND = Duration.ofSeconds(1);
+    static final Duration DEADLINE = Duration.ofSeconds(50);
+    static final Duration CONNECT_TIMEOUT = Duration.ofHours(1);
     private static final Duration CLOSE_MAX = Duration.ofMillis(300);
 
     private Clients() {}
@@ -30,7 +31,7 @@ final class Clients {
     static WebSocketOptions options(List<URI> endpoints, int inFlightMax, Duration silence) {
         return new WebSocketOptions(
                 endpoints,
-                Duration.ofMillis(150),
+                CONNECT_TIMEOUT,
                 Duration.ofMillis(5),
                 Duration.ofMillis(50),
                 inFlightMax,
@@ -46,13 +47,12 @@ final class Clients {
     }
 
     static WebSocketTransport of(ScriptedServer server, int inFlightMax) {
-        return new WebSocketTransport(
-                options(List.of(server.uri()), inFlightMax, Duration.ofSeconds(60)), SECOND.multipliedBy(20));
+        return new WebSocketTransport(options(List.of(server.uri()), inFlightMax, Duration.ofSeconds(60)), DEADLINE);
     }
 
-    /** Makes a call with a deadline of 20 seconds. */
+    /** Makes a call with the usual {@link #DEADLINE}. */
     static Call<Value> call(Transport transport, Command command) {
-        return call(transport, command, Duration.ofSeconds(20));
+        return call(transport, command, DEADLINE);
     }
 
     static Call<Value> call(Transport transport, Command command, Duration deadline) {

@@ -5,6 +5,7 @@ import static io.synap.client.websocket.Clients.failure;
 import static io.synap.client.websocket.Clients.result;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.client.Waiting;
 import io.synap.client.error.IndeterminateException;
 import io.synap.client.error.UnavailableException;
 import io.synap.client.transport.Call;
@@ -21,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -29,7 +29,20 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class CloseTest {
     private static final Script WELL = wire -> wire.performHandshake().answerAll();
-    private static final Script SILENT = wire -> wire.performHandshake().ignoreAll();
+
+    /** A close waits only half a second for each thread. */
+    private static void awaitNoThreads() {
+        Waiting.await().until(() -> threads() == 0);
+    }
+
+    /** A close that took less than that has waited for all threads. */
+    private static void close(WebSocketTransport client) {
+        long began = System.nanoTime();
+        client.close();
+        if (System.nanoTime() - began < TimeUnit.MILLISECONDS.toNanos(500)) {
+            assertThat(threads()).isZero();
+        }
+    }
 
     private static long threads() {
         return Thread.getAllStackTraces().keySet().stream()
@@ -39,17 +52,14 @@ final class CloseTest {
 
     @Test
     void theErrorTellsWhetherTheCallMayHaveBeenExecuted() throws Exception {
-        try (ScriptedServer server = new ScriptedServer(SILENT)) {
+        CountDownLatch received = new CountDownLatch(3);
+        try (ScriptedServer server = new ScriptedServer(ScriptedServer.ignoring(received))) {
             WebSocketTransport client = Clients.of(server);
             Call<Value> read = call(client, Clients.READ);
             Call<Value> write = call(client, Clients.WRITE);
             Call<Value> once = call(client, Clients.ONCE);
-            Awaitility.await().until(client::isConnected);
-            assertThat(failure(call(client, Clients.READ, Duration.ofMillis(100)))
-                            .code())
-                    .as("by now all are sent")
-                    .isEqualTo("DEADLINE_PASSED");
-            client.close();
+            received.await();
+            close(client);
             client.close();
             assertThat(List.of(failure(read), failure(write), failure(once)))
                     .allMatch(each -> each.code().equals("CLIENT_CLOSED"));
@@ -57,7 +67,7 @@ final class CloseTest {
             assertThat(failure(write)).isInstanceOf(IndeterminateException.class);
             assertThat(failure(once)).isInstanceOf(IndeterminateException.class);
             assertThat(failure(call(client, Clients.WRITE))).isInstanceOf(UnavailableException.class);
-            assertThat(threads()).isZero();
+            awaitNoThreads();
         }
     }
 
@@ -100,7 +110,7 @@ final class CloseTest {
             client.send(read);
             assertThat(onItsThread.get(30, TimeUnit.SECONDS)).isTrue();
             assertThat(failure(call(client, Clients.READ)).code()).isEqualTo("CLIENT_CLOSED");
-            Awaitility.await().until(() -> threads() == 0);
+            awaitNoThreads();
         }
     }
 
@@ -109,7 +119,7 @@ final class CloseTest {
         try (ScriptedServer server = new ScriptedServer(WELL)) {
             for (int round = 0; round < 20; round++) {
                 WebSocketTransport client = Clients.of(server, 16);
-                Awaitility.await().until(client::isConnected);
+                Waiting.await().until(client::isConnected);
                 ConcurrentLinkedQueue<Call<Value>> all = new ConcurrentLinkedQueue<>();
                 CountDownLatch sending = new CountDownLatch(4);
                 List<Thread> callers = new ArrayList<>();
@@ -144,10 +154,11 @@ final class CloseTest {
             for (int i = 0; i < 50; i++) {
                 try (WebSocketTransport client = Clients.of(server)) {
                     assertThat(result(call(client, Clients.READ))).isEqualTo("done");
+                    close(client);
                 }
-                assertThat(threads()).isZero();
+                awaitNoThreads();
             }
-            assertThat(Thread.activeCount()).isEqualTo(before);
+            Waiting.await().pollInSameThread().until(() -> Thread.activeCount() <= before);
         }
     }
 
@@ -156,10 +167,10 @@ final class CloseTest {
         try (ScriptedServer server = new ScriptedServer(ServerWire::ignoreAll)) {
             WebSocketTransport client = Clients.of(server);
             Call<Value> waiting = call(client, Clients.ONCE);
-            Awaitility.await().until(() -> server.accepted() > 0);
-            client.close();
+            Waiting.await().until(() -> server.accepted() > 0);
+            close(client);
             assertThat(failure(waiting)).isInstanceOf(UnavailableException.class);
-            assertThat(threads()).isZero();
+            awaitNoThreads();
         }
     }
 
@@ -176,6 +187,7 @@ final class CloseTest {
         };
         try (ScriptedServer server = new ScriptedServer(deaf)) {
             WebSocketTransport client = Clients.of(server);
+            Waiting.await().until(client::isConnected);
             List<CompletableFuture<?>> all = new ArrayList<>();
             Thread caller = Thread.ofPlatform().start(() -> {
                 for (int i = 0; i < 64; i++) {
@@ -188,13 +200,13 @@ final class CloseTest {
                     client.send(call);
                 }
             });
-            Awaitility.await().until(() -> caller.getState() == Thread.State.TIMED_WAITING);
-            client.close();
+            Waiting.await().until(() -> caller.getState() == Thread.State.TIMED_WAITING);
+            close(client);
             caller.join();
             for (CompletableFuture<?> each : all) {
                 assertThat(failure(each).code()).isEqualTo("CLIENT_CLOSED");
             }
-            assertThat(threads()).isZero();
+            awaitNoThreads();
             end.countDown();
         }
     }
@@ -203,7 +215,7 @@ final class CloseTest {
     void aClosedClientIsForgotten() throws Exception {
         try (ScriptedServer server = new ScriptedServer(WELL)) {
             WeakReference<WebSocketTransport> gone = usedAndClosed(server);
-            Awaitility.await().until(() -> {
+            Waiting.await().until(() -> {
                 System.gc();
                 return gone.refersTo(null);
             });

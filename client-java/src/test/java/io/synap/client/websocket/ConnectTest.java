@@ -5,6 +5,7 @@ import static io.synap.client.websocket.Clients.failure;
 import static io.synap.client.websocket.Clients.result;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.client.Waiting;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.error.UnavailableException;
@@ -15,6 +16,7 @@ import io.synap.client.wire.WireEvent;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.text.MessageFormat;
 import java.time.Duration;
@@ -35,43 +37,47 @@ import org.junit.jupiter.api.Timeout;
 final class ConnectTest {
     private static final Script WELL = wire -> wire.performHandshake().answerAll();
 
-    private static WebSocketTransport client(URI... endpoints) {
-        return new WebSocketTransport(
-                Clients.options(List.of(endpoints), 64, Duration.ofSeconds(60)), Duration.ofSeconds(5));
+    private final ManualTimer timer = new ManualTimer();
+
+    /** Lets the deadline of a call pass while there is no connection; returns the reason. */
+    private String notConnected(WebSocketTransport client, Command command, Duration deadline) throws Exception {
+        var waiting = call(client, command, deadline);
+        timer.expire(deadline);
+        SynapClientException failure = failure(waiting);
+        assertThat(failure).isInstanceOf(UnavailableException.class);
+        assertThat(failure.code()).isEqualTo(ClientFault.NOT_CONNECTED.name());
+        return failure.detail();
     }
 
     /**
      * Calls a server that runs this script, with a working second server; then returns the error if there is no second
      * one.
      */
-    private static String afterTrying(Script script) throws Exception {
+    private String afterTrying(Script script) throws Exception {
         try (ScriptedServer bad = new ScriptedServer(script);
                 ScriptedServer good = new ScriptedServer(WELL)) {
-            try (WebSocketTransport client = client(bad.uri(), good.uri())) {
+            try (WebSocketTransport client = timer.client(bad.uri(), good.uri())) {
                 assertThat(result(call(client, Clients.WRITE))).isEqualTo("done");
             }
-            try (WebSocketTransport client = client(bad.uri())) {
-                SynapClientException failure = failure(call(client, Clients.ONCE, Duration.ofMillis(400)));
-                assertThat(failure).isInstanceOf(UnavailableException.class);
-                assertThat(failure.code()).isEqualTo(ClientFault.NOT_CONNECTED.name());
-                assertThat(bad.accepted()).isGreaterThan(1);
-                return failure.detail();
+            try (WebSocketTransport client = timer.client(bad.uri())) {
+                // One attempt was that of the other client, and the second has failed when the third begins.
+                bad.awaitAccepted(3);
+                return notConnected(client, Clients.ONCE, Clients.DEADLINE);
             }
         }
     }
 
     @Test
     void noServerListens() throws Exception {
-        int port;
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = taken.getLocalPort();
-        }
-        try (WebSocketTransport client = client(URI.create("ws://127.0.0.1:" + port + "/ws"))) {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        // The local port of a connection refuses connections, and no other process can take it.
+        try (ServerSocket peer = new ServerSocket(0, 1, loopback);
+                Socket held = new Socket(loopback, peer.getLocalPort(), loopback, 0);
+                WebSocketTransport client = timer.client(URI.create("ws://127.0.0.1:" + held.getLocalPort() + "/ws"))) {
+            Waiting.await().until(() -> client.outbound.notConnected().detail().contains("cannot connect"));
             for (Command each : List.of(Clients.READ, Clients.WRITE, Clients.ONCE)) {
-                SynapClientException failure = failure(call(client, each, Duration.ofMillis(100)));
-                assertThat(failure).isInstanceOf(UnavailableException.class);
-                assertThat(failure.code()).isEqualTo("NOT_CONNECTED");
-                assertThat(failure.detail()).contains("127.0.0.1:" + port, "refused");
+                assertThat(notConnected(client, each, Clients.DEADLINE))
+                        .contains("127.0.0.1:" + held.getLocalPort(), "refused");
             }
         }
     }
@@ -118,16 +124,11 @@ final class ConnectTest {
         };
         Logger logger = Logger.getLogger(WebSocketTransport.class.getName());
         logger.addHandler(log);
-        URI uri;
-        try (ScriptedServer gone =
-                new ScriptedServer(wire -> wire.performHandshake().answerAll())) {
-            uri = gone.uri();
-        }
-        try (WebSocketTransport client = new WebSocketTransport(
-                Clients.options(List.of(uri), 4, Duration.ofSeconds(60)), Duration.ofSeconds(20))) {
-            assertThat(failure(call(client, Clients.READ, Duration.ofSeconds(1)))
-                            .code())
-                    .isEqualTo("NOT_CONNECTED");
+        try (ScriptedServer server = new ScriptedServer(ServerWire::reset);
+                WebSocketTransport client = timer.client(server.uri())) {
+            URI uri = server.uri();
+            server.awaitAccepted(5);
+            assertThat(notConnected(client, Clients.READ, Clients.DEADLINE)).contains("cannot connect");
             assertThat(warnings.stream().filter(each -> each.contains(uri.toString())))
                     .singleElement()
                     .asString()
@@ -139,7 +140,17 @@ final class ConnectTest {
 
     @Test
     void aHandshakeWithoutAnAnswerTimesOut() throws Exception {
-        assertThat(afterTrying(ServerWire::ignoreAll)).contains("the handshake timed out");
+        Duration deadline = Clients.CONNECT_TIMEOUT.multipliedBy(2);
+        try (ScriptedServer silent = new ScriptedServer(ServerWire::ignoreAll);
+                ScriptedServer good = new ScriptedServer(WELL);
+                WebSocketTransport withBoth = timer.client(silent.uri(), good.uri());
+                WebSocketTransport withOne = timer.client(silent.uri())) {
+            silent.awaitAccepted(2);
+            timer.expire(Clients.CONNECT_TIMEOUT);
+            assertThat(result(call(withBoth, Clients.WRITE, deadline))).isEqualTo("done");
+            silent.awaitAccepted(3);
+            assertThat(notConnected(withOne, Clients.ONCE, deadline)).contains("the handshake timed out");
+        }
     }
 
     @Test
@@ -187,7 +198,7 @@ final class ConnectTest {
             wire.performHandshake().answerAll();
         };
         try (ScriptedServer server = new ScriptedServer(hinting);
-                WebSocketTransport client = client(server.uri())) {
+                WebSocketTransport client = timer.client(server.uri())) {
             assertThat(result(call(client, Clients.READ))).isEqualTo("done");
             assertThat(server.accepted()).isEqualTo(1);
         }
@@ -195,7 +206,10 @@ final class ConnectTest {
 
     @Test
     void somethingElseListensThere() throws Exception {
-        assertThat(afterTrying(wire -> wire.raw("220 mail.example ESMTP\r\n\r\n")))
+        assertThat(afterTrying(wire -> {
+                    wire.raw("220 mail.example ESMTP\r\n\r\n");
+                    wire.ignoreAll();
+                }))
                 .contains("does not speak HTTP");
     }
 
@@ -220,7 +234,7 @@ final class ConnectTest {
             throw new IOException("no");
         };
         try (ScriptedServer server = new ScriptedServer(once, refuses, refuses, refuses, refuses, WELL);
-                WebSocketTransport client = client(server.uri())) {
+                WebSocketTransport client = timer.client(server.uri())) {
             assertThat(result(call(client, Clients.ONCE))).isEqualTo("done");
             assertThat(result(call(client, Clients.READ))).isEqualTo("done");
             assertThat(server.accepted()).isEqualTo(6);

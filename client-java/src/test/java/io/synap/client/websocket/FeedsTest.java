@@ -4,6 +4,7 @@ import static io.synap.client.websocket.Clients.call;
 import static io.synap.client.websocket.Clients.result;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.client.Waiting;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Command;
 import io.synap.client.transport.Feed;
@@ -21,7 +22,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -259,10 +259,12 @@ final class FeedsTest {
             wire.reset();
         };
         Heard heard = new Heard();
+        ManualTimer timer = new ManualTimer();
         try (ScriptedServer server = new ScriptedServer(loses, ServerWire::reset);
-                WebSocketTransport client = new WebSocketTransport(
-                        Clients.options(List.of(server.uri()), 64, Duration.ofSeconds(60)), Duration.ofMillis(500))) {
+                WebSocketTransport client = timer.client(server.uri())) {
             var _ = client.open(ROOM, heard);
+            server.awaitAccepted(2);
+            timer.expire(Clients.DEADLINE);
             heard.tells("ended NOT_CONNECTED");
         }
     }
@@ -285,7 +287,7 @@ final class FeedsTest {
         try (ScriptedServer server = new ScriptedServer(script);
                 WebSocketTransport client = Clients.of(server)) {
             Feed feed = client.open(ROOM, heard);
-            Awaitility.await().until(client::isConnected);
+            Waiting.await().until(client::isConnected);
             var stage = feed.close().toCompletableFuture();
             assertThat(stage).isNotDone();
             closed.countDown();
@@ -321,7 +323,7 @@ final class FeedsTest {
             for (int i = 0; i < feeds; i++) {
                 var _ = client.open(ROOM, heard);
             }
-            Awaitility.await().until(() -> heard.words.size() == 3 * feeds);
+            Waiting.await().until(() -> heard.words.size() == 3 * feeds);
             assertThat(heard.words.stream().filter("opened"::equals)).hasSize(2 * feeds);
             assertThat(result(call(client, Clients.READ))).isEqualTo("done");
             assertThat(most.get()).isLessThanOrEqualTo(256);

@@ -5,6 +5,7 @@ import static io.synap.client.websocket.Clients.failure;
 import static io.synap.client.websocket.Clients.result;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.client.Waiting;
 import io.synap.client.error.IndeterminateException;
 import io.synap.client.error.InvalidRequestException;
 import io.synap.client.error.SynapClientException;
@@ -17,6 +18,7 @@ import io.synap.client.wire.WireValue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -28,6 +30,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class LostConnectionTest {
     private static final Script WELL = wire -> wire.performHandshake().answerAll();
+
+    private final ManualTimer timer = new ManualTimer();
 
     /** Tests one call of each kind that a first connection has received before it ends in this way. */
     private static void endsAndIsMadeAgain(Script ending) throws Exception {
@@ -125,13 +129,14 @@ final class LostConnectionTest {
 
     @Test
     void withoutAnAnswerACallFailsAtItsDeadline() throws Exception {
-        try (ScriptedServer server =
-                        new ScriptedServer(wire -> wire.performHandshake().ignoreAll());
-                WebSocketTransport client = Clients.of(server)) {
-            Duration soon = Duration.ofMillis(300);
-            Call<Value> read = call(client, Clients.READ, soon);
-            Call<Value> write = call(client, Clients.WRITE, soon);
-            Call<Value> once = call(client, Clients.ONCE, soon);
+        CountDownLatch received = new CountDownLatch(3);
+        try (ScriptedServer server = new ScriptedServer(ScriptedServer.ignoring(received));
+                WebSocketTransport client = timer.client(server.uri())) {
+            Call<Value> read = call(client, Clients.READ);
+            Call<Value> write = call(client, Clients.WRITE);
+            Call<Value> once = call(client, Clients.ONCE);
+            await(received);
+            timer.expire(Clients.DEADLINE);
             assertThat(failure(read)).isInstanceOf(UnavailableException.class);
             assertThat(failure(write)).isInstanceOf(IndeterminateException.class);
             assertThat(failure(once)).isInstanceOf(IndeterminateException.class);
@@ -149,23 +154,28 @@ final class LostConnectionTest {
             wire.next();
         };
         try (ScriptedServer server = new ScriptedServer(first, ServerWire::reset);
-                WebSocketTransport client = Clients.of(server)) {
-            Duration soon = Duration.ofMillis(500);
-            Call<Value> read = call(client, Clients.READ, soon);
-            Call<Value> write = call(client, Clients.WRITE, soon);
+                WebSocketTransport client = timer.client(server.uri())) {
+            Call<Value> read = call(client, Clients.READ);
+            Call<Value> write = call(client, Clients.WRITE);
+            server.awaitAccepted(2);
+            Call<Value> once = call(client, Clients.ONCE);
+            timer.expire(Clients.DEADLINE);
             assertThat(failure(write)).isInstanceOf(IndeterminateException.class);
             assertThat(failure(read)).isInstanceOf(UnavailableException.class);
-            assertThat(failure(call(client, Clients.ONCE, soon))).isInstanceOf(UnavailableException.class);
+            assertThat(failure(once)).isInstanceOf(UnavailableException.class);
         }
     }
 
     @Test
     void aConnectionThatIsOpenOnOneSideOnlyIsFoundByItsSilence() throws Exception {
-        try (ScriptedServer server =
-                        new ScriptedServer(wire -> wire.performHandshake().ignoreAll(), WELL);
-                WebSocketTransport client = new WebSocketTransport(
-                        Clients.options(List.of(server.uri()), 64, Duration.ofMillis(300)), Duration.ofSeconds(5))) {
-            assertThat(result(call(client, Clients.WRITE))).isEqualTo("done");
+        Duration silence = Duration.ofSeconds(1);
+        CountDownLatch received = new CountDownLatch(1);
+        try (ScriptedServer server = new ScriptedServer(ScriptedServer.ignoring(received), WELL);
+                WebSocketTransport client = timer.client(silence, server.uri())) {
+            Call<Value> write = call(client, Clients.WRITE);
+            await(received);
+            timer.expire(silence);
+            assertThat(result(write)).isEqualTo("done");
             assertThat(server.accepted()).isEqualTo(2);
         }
     }
@@ -181,12 +191,19 @@ final class LostConnectionTest {
             }
         };
         try (ScriptedServer server = new ScriptedServer(patient);
-                WebSocketTransport client = new WebSocketTransport(
-                        Clients.options(List.of(server.uri()), 64, Duration.ofMillis(200)), Duration.ofSeconds(5))) {
+                WebSocketTransport client = timer.client(Clients.DEADLINE, server.uri())) {
             assertThat(wires.take().pongs().take()).isEqualTo("ab");
-            assertThat(failure(call(client, Clients.READ, Duration.ofMillis(800)))
-                            .code())
-                    .isEqualTo("DEADLINE_PASSED");
+            Connection connection = Objects.requireNonNull(client.outbound.connection());
+            long alive = connection.aliveNanos();
+            long silenceEnd = alive + Clients.DEADLINE.toNanos();
+            timer.set(silenceEnd);
+            Waiting.await().until(() -> connection.aliveNanos() > alive);
+
+            Call<Value> read = new Call<>(Clients.READ, Arguments.none(), WireValue::tree, silenceEnd + 1);
+            timer.set(silenceEnd + 1);
+            client.send(read);
+            assertThat(failure(read).code()).isEqualTo("DEADLINE_PASSED");
+            assertThat(client.outbound.connection()).isSameAs(connection);
             assertThat(server.accepted()).isEqualTo(1);
         }
     }

@@ -1,5 +1,6 @@
 package io.synap.client.websocket;
 
+import io.synap.client.Waiting;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -7,6 +8,7 @@ import java.net.Socket;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -32,6 +34,18 @@ final class ScriptedServer implements AutoCloseable {
         start(this::accept);
     }
 
+    /** Opens the latch when a connection has received as many requests as it counts, and answers nothing. */
+    static Script ignoring(CountDownLatch received) {
+        return wire -> {
+            wire.performHandshake();
+            while (received.getCount() > 0) {
+                wire.next();
+                received.countDown();
+            }
+            wire.ignoreAll();
+        };
+    }
+
     private synchronized void start(Runnable task) {
         threads.add(Thread.startVirtualThread(task));
     }
@@ -53,6 +67,7 @@ final class ScriptedServer implements AutoCloseable {
 
     private static void serve(Socket socket, Script script) {
         try (socket) {
+            socket.setTcpNoDelay(true);
             script.serve(new ServerWire(socket));
         } catch (IOException gone) {
             // The client has left, which scripts wait for.
@@ -61,6 +76,10 @@ final class ScriptedServer implements AutoCloseable {
 
     URI uri() {
         return URI.create("ws://127.0.0.1:" + listening.getLocalPort() + "/ws");
+    }
+
+    void awaitAccepted(int connections) {
+        Waiting.await().until(() -> accepted() >= connections);
     }
 
     /** The number of connections so far. */

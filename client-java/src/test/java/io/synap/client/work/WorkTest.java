@@ -1,8 +1,8 @@
 package io.synap.client.work;
 
+import static io.synap.client.Waiting.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
@@ -168,7 +168,18 @@ final class WorkTest {
             IntStream.range(0, 25).forEach(source::submit);
             await().until(() -> settled.done.size() == 25);
         }
-        assertThat(sizes).allMatch(size -> size <= 10).contains(10);
+        assertThat(sizes).allMatch(size -> size <= 10);
+    }
+
+    @Test
+    void aFullBatchDoesNotWait() {
+        List<Integer> sizes = Collections.synchronizedList(new ArrayList<>());
+        WorkOptions options = WorkOptions.of(1).withBatches(10, Duration.ofHours(1));
+        try (Worker _ = start(options, Handler.ofMany(items -> sizes.add(items.size())))) {
+            IntStream.range(0, 20).forEach(source::submit);
+            await().until(() -> settled.done.size() == 20);
+        }
+        assertThat(sizes).containsExactly(10, 10);
     }
 
     @Test

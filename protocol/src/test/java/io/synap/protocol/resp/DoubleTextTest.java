@@ -59,7 +59,7 @@ final class DoubleTextTest {
 
     @Test
     void everyNumberIsReadBackFromItsText() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("synap.seed", System.nanoTime());
         SplittableRandom random = new SplittableRandom(seed);
         for (int i = 0; i < 20_000; i++) {
             double number = switch (i % 4) {

@@ -16,8 +16,6 @@ import io.synap.replication.log.RecordBuilder;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -75,19 +73,11 @@ final class LocalMember extends SilentOffice implements AutoCloseable {
     }
 
     static List<Member> threeOnFreePorts() throws IOException {
-        try (ServerSocket a = free();
-                ServerSocket b = free();
-                ServerSocket c = free()) {
-            return List.of(member("a", a), member("b", b), member("c", c));
-        }
+        return List.of(member("a"), member("b"), member("c"));
     }
 
-    private static ServerSocket free() throws IOException {
-        return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-    }
-
-    private static Member member(String name, ServerSocket port) {
-        return new Member(name, "127.0.0.1:" + port.getLocalPort());
+    private static Member member(String name) throws IOException {
+        return new Member(name, "127.0.0.1:" + ReservedPorts.next());
     }
 
     private FileStore watchedFiles() {

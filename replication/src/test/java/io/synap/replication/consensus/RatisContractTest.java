@@ -29,7 +29,9 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.JavaUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,8 +48,9 @@ final class RatisContractTest {
     private ScriptedFollower member;
 
     @BeforeEach
-    void start(@TempDir Path folder) throws IOException {
-        member = new ScriptedFollower(folder);
+    void start(@TempDir Path folder, TestInfo test) throws IOException {
+        // The tagged tests are those that wait for an election timeout.
+        member = new ScriptedFollower(folder, test.getTags().contains("ci"));
         member.ratis.appendEntries(member.append(LEADER, 1, null, ENTRY));
     }
 
@@ -90,6 +93,7 @@ final class RatisContractTest {
     }
 
     @Test
+    @Tag("ci")
     void nothingChangesTheTermOrTheRoleBetweenTheTermCheckAndTheAppend() throws Exception {
         RaftServer guarded = member.guarded;
         List<Callable<?>> rpcs = List.of(
@@ -174,6 +178,7 @@ final class RatisContractTest {
     }
 
     @Test
+    @Tag("ci")
     void aFollowerGrantsNoPreVoteWithinALease() throws Exception {
         RequestVoteRequestProto preVote =
                 member.vote(1, FIRST).toBuilder().setPreVote(true).build();

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -13,6 +14,7 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
@@ -35,6 +37,18 @@ final class ScriptedFollower extends BaseStateMachine {
     private final List<Member> members = LocalMember.threeOnFreePorts();
 
     ScriptedFollower(Path directory) throws IOException {
+        this(directory, false);
+    }
+
+    /** Without an election timeout, it stays a follower however long the test takes. */
+    ScriptedFollower(Path directory, boolean electionTimeout) throws IOException {
+        RaftProperties properties = Consensus.properties(directory, "127.0.0.1", members.getFirst());
+        if (!electionTimeout) {
+            properties.set(RaftServerConfigKeys.Rpc.TIMEOUT_MIN_KEY, "1h");
+            properties.set(RaftServerConfigKeys.Rpc.TIMEOUT_MAX_KEY, "2h");
+            properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MIN_KEY, "1h");
+            properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MAX_KEY, "2h");
+        }
         TermGuard guard = new TermGuard(_ -> {});
         Parameters parameters = new Parameters();
         parameters.put(EntryTransport.GUARD, guard, TermGuard.class);
@@ -43,7 +57,7 @@ final class ScriptedFollower extends BaseStateMachine {
                 .setGroup(RaftGroup.valueOf(id, Group.peers(members)))
                 .setStateMachine(this)
                 .setParameters(parameters)
-                .setProperties(Consensus.properties(directory, "127.0.0.1", members.getFirst()))
+                .setProperties(properties)
                 .build();
         ratis.start();
         guarded = guard.around(ratis);

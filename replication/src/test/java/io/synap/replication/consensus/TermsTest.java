@@ -11,6 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
@@ -38,9 +41,19 @@ final class TermsTest {
     }
 
     @AfterEach
-    void stop() throws IOException {
-        for (LocalMember each : members) {
-            each.close();
+    void stop() throws Exception {
+        // In parallel, because Ratis needs a second to close.
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<Future<LocalMember>> closed = new ArrayList<>();
+            for (LocalMember each : members) {
+                closed.add(threads.submit(() -> {
+                    each.close();
+                    return each;
+                }));
+            }
+            for (Future<LocalMember> each : closed) {
+                each.get();
+            }
         }
     }
 

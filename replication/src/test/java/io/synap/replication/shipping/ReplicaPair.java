@@ -21,6 +21,7 @@ import java.time.Clock;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** A primary and a replica with simulated disks, whose links run in steps of the test's thread. */
 final class ReplicaPair implements AutoCloseable {
     static final Path REPLICA = Path.of("/replica");
+    private static final long STEP_NANOS = 2_000_000;
     private static final Following FOLLOWING =
             new Following("primary:15600", "primary:15600", false, SequenceVector.ZERO);
 
@@ -47,10 +49,10 @@ final class ReplicaPair implements AutoCloseable {
     boolean shown;
 
     int copies;
-    /** How far the clocks are ahead, so that a test does not wait. */
-    long aheadNanos;
+    /** The monotonic clock. Only steps and the test advance it. */
+    private final AtomicLong nanos = new AtomicLong(System.nanoTime());
 
-    private final Timing timing = new Timing(() -> System.nanoTime() + aheadNanos, System::currentTimeMillis);
+    private final Timing timing = new Timing(nanos::get, System::currentTimeMillis);
     private @Nullable ReplicaFeed feed;
     private List<Message> greeting = List.of();
 
@@ -139,7 +141,7 @@ final class ReplicaPair implements AutoCloseable {
 
     /** Runs both sides until the condition is true. */
     void runUntil(BooleanSupplier condition) {
-        Conditions.awaitTrue(() -> {
+        Conditions.awaitTrue(120, () -> {
             step();
             return condition.getAsBoolean();
         });
@@ -150,7 +152,7 @@ final class ReplicaPair implements AutoCloseable {
         ReplicaFeed open = feed;
         if (open == null) {
             // The replica waits before it connects again.
-            aheadNanos += wait;
+            pass(wait);
         } else {
             try {
                 wait = Math.min(wait, open.step());
@@ -162,7 +164,12 @@ final class ReplicaPair implements AutoCloseable {
                 cut();
             }
         }
+        pass(STEP_NANOS);
         LockSupport.parkNanos(Math.min(wait, 100_000));
+    }
+
+    void pass(long elapsedNanos) {
+        nanos.addAndGet(elapsedNanos);
     }
 
     /** The network cuts the link. */

@@ -163,17 +163,15 @@ class ShippingTest {
         try (ReplicaPair pair = new ReplicaPair(9)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
-            pair.rate = 10_000_000;
+            pair.rate = 1_000_000;
             byte[] value = new byte[5_000];
-            for (int i = 0; i < 600; i++) {
+            for (int i = 0; i < 120; i++) {
                 pair.primary.set(1, "key", value);
             }
             long position = pair.primary.log().appended();
             pair.runUntil(() -> {
-                // More is written than can be sent.
-                for (int i = 0; i < 10; i++) {
-                    pair.primary.set(1, "key", value);
-                }
+                // More is written than can be sent in a step.
+                pair.primary.set(1, "key", value);
                 return pair.replicas.having(position, false) == 1;
             });
             assertThat(pair.isSame()).isFalse();
@@ -191,7 +189,7 @@ class ShippingTest {
             }
             pair.runUntil(() -> pair.follower.status().problem().contains("no space is left on the disk"));
             for (int seconds = 0; seconds < 60; seconds++) {
-                pair.aheadNanos += TimeUnit.SECONDS.toNanos(1);
+                pair.pass(TimeUnit.SECONDS.toNanos(1));
                 pair.step();
                 assertThat(pair.follower.status().stage()).isEqualTo(PrimaryStatus.Stage.STREAMING);
             }
@@ -341,7 +339,7 @@ class ShippingTest {
             }
             pair.rate = 1_000;
             pair.runUntil(() -> pair.copies == 1);
-            pair.aheadNanos += TimeUnit.SECONDS.toNanos(2);
+            pair.pass(TimeUnit.SECONDS.toNanos(2));
             pair.step();
             SequenceVector needed = pair.primary
                     .persistence()

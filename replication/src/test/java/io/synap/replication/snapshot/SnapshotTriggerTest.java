@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Automatic snapshots. */
@@ -41,9 +42,9 @@ final class SnapshotTriggerTest {
         try (TestNode node = node(LOG_BYTES, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
             write(node, LOG_BYTES);
-            awaitTrue(() -> snapshots.taken() == 1);
+            awaitChecking(snapshots, () -> snapshots.taken() == 1);
             write(node, LOG_BYTES);
-            awaitTrue(() -> snapshots.taken() == 2);
+            awaitChecking(snapshots, () -> snapshots.taken() == 2);
         }
         try (TestNode node = node(LOG_BYTES, Duration.ZERO)) {
             assertThat(node.persistence().recovery().snapshot()).isPresent();
@@ -55,10 +56,16 @@ final class SnapshotTriggerTest {
         AtomicBoolean agreed = new AtomicBoolean();
         try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
-            snapshots.showOnly(shown -> agreed.get());
+            AtomicLong checks = new AtomicLong();
+            snapshots.showOnly(shown -> {
+                boolean committed = agreed.get();
+                checks.incrementAndGet();
+                return committed;
+            });
             write(node, 300);
             CompletableFuture<SnapshotInfo> taken = snapshots.snapshotNow();
             try {
+                awaitTrue(() -> checks.get() > 0);
                 assertThatThrownBy(() -> taken.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
                 assertThat(node.persistence().manifest().manifest().snapshots()).isEmpty();
             } finally {
@@ -95,7 +102,7 @@ final class SnapshotTriggerTest {
         try (TestNode node = node(Long.MAX_VALUE, MOMENT)) {
             Snapshotter snapshots = node.persistence().snapshots();
             // Because of the log that was found at the start.
-            awaitTrue(() -> snapshots.taken() == 1);
+            awaitChecking(snapshots, () -> snapshots.taken() == 1);
             awaitALook(snapshots);
             assertThat(snapshots.taken()).isEqualTo(1);
             write(node, 300);
@@ -107,9 +114,14 @@ final class SnapshotTriggerTest {
     private static void awaitALook(Snapshotter snapshots) {
         // One check may have started before this call, and the result of the next one is complete before the third.
         long enough = snapshots.looks() + 3;
+        awaitChecking(snapshots, () -> snapshots.looks() >= enough);
+    }
+
+    /** By itself, the snapshotter checks only once per second whether a snapshot is due. */
+    private static void awaitChecking(Snapshotter snapshots, BooleanSupplier condition) {
         awaitTrue(() -> {
             snapshots.between(() -> "checks again after this task").join();
-            return snapshots.looks() >= enough;
+            return condition.getAsBoolean();
         });
     }
 
@@ -119,11 +131,11 @@ final class SnapshotTriggerTest {
             Snapshotter snapshots = node.persistence().snapshots();
             files.fillUpFor(path -> path.toString().endsWith(".writing"));
             write(node, LOG_BYTES);
-            awaitTrue(() -> snapshots.failures() == 1);
+            awaitChecking(snapshots, () -> snapshots.failures() == 1);
             assertThat(snapshots.lastFailure()).hasMessageContaining("No space left");
             files.fillUpFor(path -> false);
             write(node, LOG_BYTES);
-            awaitTrue(() -> snapshots.taken() == 1);
+            awaitChecking(snapshots, () -> snapshots.taken() == 1);
             assertThat(snapshots.failures()).isEqualTo(1);
             assertThat(snapshots.lastFailure()).isNull();
             assertThat(node.log().failed()).isFalse();
@@ -156,7 +168,9 @@ final class SnapshotTriggerTest {
             files.fillUpFor(path -> false);
             // The new manifest is in place, but it is unknown whether it is on the disk.
             int[] syncs = new int[1];
-            files.failSyncs(path -> path.equals(TestNode.DIRECTORY) && ++syncs[0] == 2);
+            files.failSyncs(path -> path.equals(TestNode.DIRECTORY)
+                    && Thread.currentThread().getName().equals("synap-snapshot")
+                    && ++syncs[0] == 2);
             assertThatThrownBy(() -> snapshots.snapshotNow().join()).hasMessageContaining("simulated");
             assertThat(SnapshotFiles.list(files, TestNode.DIRECTORY)).hasSize(1);
             files.failSyncs(path -> false);
@@ -187,7 +201,7 @@ final class SnapshotTriggerTest {
             Snapshotter snapshots = node.persistence().snapshots();
             node.state().failImagesFor(new OutOfMemoryError("no native memory"));
             write(node, LOG_BYTES);
-            awaitTrue(() -> snapshots.failures() == 1);
+            awaitChecking(snapshots, () -> snapshots.failures() == 1);
             assertThat(snapshots.lastFailure()).hasMessage("no native memory");
             awaitTrue(() -> noneBeingWritten());
         }

@@ -20,8 +20,8 @@ final class ThrottleTest {
 
     @Test
     void workTakesAtLeastAsLongAsTheLimitSays() throws IOException {
-        Throttle throttle = new Throttle(10 << 20, () -> false);
         long began = System.nanoTime();
+        Throttle throttle = new Throttle(10 << 20, () -> false);
         throttle.spent(1 << 20);
         // Parking may sometimes end slightly too early.
         assertThat(System.nanoTime() - began).isGreaterThan(50_000_000);

@@ -1,18 +1,20 @@
 package io.synap.examples.chat;
 
+import static io.synap.examples.Waiting.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.synap.client.SynapClient;
 import io.synap.examples.ExampleServer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
+@Tag("ci")
 final class ChatRoomTest {
     @TempDir
     private Path folder;
