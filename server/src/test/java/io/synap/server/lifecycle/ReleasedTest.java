@@ -25,8 +25,8 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -106,12 +106,19 @@ class ReleasedTest {
         assertThat(broken).isEmpty();
     }
 
-    /** Not a test: adds the folder of the version that is released. */
+    /** With -Dsynap.release=NAME the record is kept, as that of a released version. */
     @Test
-    @EnabledIfSystemProperty(named = "synap.release", matches = ".+")
-    void addRelease() throws Exception {
-        Path version =
-                Files.createDirectory(Path.of("src/test/resources/released", System.getProperty("synap.release")));
+    @Tag("ci")
+    void thisVersionOpensItsOwnRecord() throws Exception {
+        String name = System.getProperty("synap.release");
+        Path version = Files.createDirectory(
+                name == null ? folder.resolve("record") : Path.of("src/test/resources/released", name));
+        record(version);
+
+        dataAndProgramsOfTheVersionStillWork(version);
+    }
+
+    private void record(Path version) throws Exception {
         Files.copy(Path.of("../config.yml"), version.resolve("config.yml"));
         Path data = folder.resolve("filled");
         List<String> requests = Files.readAllLines(REQUESTS);
@@ -148,7 +155,7 @@ class ReleasedTest {
 
     /** A server on a copy of stored data, at the time when it was stored: leases and delays last as long as then. */
     private SynapServer open(Path version, String archive) throws IOException {
-        Path data = Files.createDirectory(folder.resolve(archive));
+        Path data = Files.createTempDirectory(folder, archive);
         Instant stored = Instant.MIN;
         try (FileSystem zip = FileSystems.newFileSystem(version.resolve(archive + ".zip"));
                 Stream<Path> files = Files.list(zip.getPath("/"))) {
@@ -158,6 +165,9 @@ class ReleasedTest {
                 stored = written.isAfter(stored) ? written : stored;
             }
         }
+        // Until the machine that made the record reboots, the server would take the earlier clock for a step of the
+        // wall clock.
+        Files.deleteIfExists(data.resolve("CLOCK"));
         // An archive knows seconds only, and the clock must not be behind what it timed.
         Clock clock = Clock.offset(Clock.systemUTC(), Duration.between(Instant.now(), stored.plusSeconds(1)));
         return TestServer.start(config(version, data), clock);
