@@ -17,6 +17,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -47,7 +48,8 @@ final class SessionHistoryTest {
                 Operation operation = history.next();
                 store.now = history.keys.now;
                 Outcome outcome = store.apply(shard, operation);
-                String context = i + ": " + operation;
+                int step = i;
+                Supplier<String> context = () -> step + ": " + operation;
                 switch (operation) {
                     case InSession within -> check(context, within, store, outcome);
                     case SystemOperation.Advance advance -> check(context, advance, store, outcome);
@@ -66,7 +68,7 @@ final class SessionHistoryTest {
         }
     }
 
-    private void check(String context, InSession within, TestStore store, Outcome outcome) {
+    private void check(Supplier<String> context, InSession within, TestStore store, Outcome outcome) {
         ModelSessions.@Nullable Result known = sessions.result(within.stamp());
         assertThat(outcome.recalled()).as(context).isEqualTo(known != null && sessions.refusal(within.stamp()) == null);
         if (sessions.refusal(within.stamp()) != null) {
@@ -92,7 +94,7 @@ final class SessionHistoryTest {
         }
     }
 
-    private void check(String context, SystemOperation.Advance advance, TestStore store, Outcome outcome) {
+    private void check(Supplier<String> context, SystemOperation.Advance advance, TestStore store, Outcome outcome) {
         long now = Math.max(store.now, keys.time);
         keys.apply(advance, store.now);
         long ended = sessions.advance(Math.max(0, advance.itemsMax() - keys.number), now);

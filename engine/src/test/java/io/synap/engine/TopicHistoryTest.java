@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -42,7 +43,8 @@ final class TopicHistoryTest {
                 Operation operation = history.next(someGeneration(random));
                 store.now = history.now;
                 Outcome outcome = store.apply(shard, operation);
-                String context = i + ": " + operation;
+                int step = i;
+                Supplier<String> context = () -> step + ": " + operation;
                 if (operation instanceof SystemOperation.Advance advance) {
                     expire(store, advance, outcome, context);
                 } else if (operation instanceof TopicOperation.ResumeSessions) {
@@ -99,7 +101,7 @@ final class TopicHistoryTest {
     }
 
     /** Removes as many expired members as allowed, the earliest first. */
-    private void expire(TestStore store, SystemOperation.Advance advance, Outcome outcome, String context) {
+    private void expire(TestStore store, SystemOperation.Advance advance, Outcome outcome, Supplier<String> context) {
         List<Long> due = new ArrayList<>();
         groups.values().forEach(each -> due.addAll(each.due(store.now)));
         long expected = Math.min(advance.itemsMax(), due.size());

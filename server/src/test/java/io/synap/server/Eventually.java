@@ -9,8 +9,7 @@ import java.util.function.BooleanSupplier;
 public final class Eventually {
     private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(90);
     private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long RARE_PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(25);
+    private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(25);
 
     private Eventually() {}
 
@@ -32,7 +31,7 @@ public final class Eventually {
 
     /** As {@link #until}, for a question that would take the CPU from those who are waited for, such as a new connection. */
     public static void untilAskingRarely(BooleanSupplier condition) {
-        until(RARE_PAUSE_NANOS_MIN, condition);
+        until(PAUSE_NANOS_MAX, condition);
     }
 
     private static void until(long pauseNanosMin, BooleanSupplier condition) {

@@ -15,8 +15,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 class AnomaliesTest {
     private final MadeLog log = new MadeLog(7);
@@ -118,19 +118,28 @@ class AnomaliesTest {
 
     @Test
     void usualLogsHaveAlmostNoFindings() {
+        assertAlmostNoFindings(1);
+    }
+
+    @Test
+    @Tag("nightly")
+    void usualLogsHaveAlmostNoFindingsWithThirtySeeds() {
+        assertAlmostNoFindings(30);
+    }
+
+    private void assertAlmostNoFindings(int logs) {
         usualLogs().forEach((name, maker) -> {
-            List<Finding> found = MadeLog.seeds()
+            List<Finding> found = MadeLog.seeds(logs)
                     .mapToObj(MadeLog::new)
                     .flatMap(made -> {
                         maker.accept(made);
                         return result(made, Anomalies.Options.DEFAULT).findings().stream();
                     })
                     .toList();
-            long logs = MadeLog.seeds().count();
             System.out.printf(
                     "false anomalies, %s: %d in %d logs with the seeds from 1 on%n", name, found.size(), logs);
             // In a sparse log, the first record of a rare error can come late.
-            assertThat(found).as(name).hasSizeLessThanOrEqualTo((int) logs / (name.equals("sparse") ? 2 : 10));
+            assertThat(found).as(name).hasSizeLessThanOrEqualTo(logs / (name.equals("sparse") ? 2 : 10));
         });
     }
 
@@ -377,7 +386,7 @@ class AnomaliesTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "synap.logs", matches = "measure")
+    @Tag("nightly")
     void millionsOfRecordsWithManyPatternsFitIntoBoundedMemory() {
         long before = MadeLog.usedBytes();
         Anomalies anomalies = new Anomalies(MadeLog.UNKNOWN, Anomalies.Options.DEFAULT);

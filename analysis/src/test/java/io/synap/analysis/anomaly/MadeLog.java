@@ -33,9 +33,9 @@ public final class MadeLog {
         random = new Random(seed);
     }
 
-    /** Fixed, because a false alarm is allowed now and then. The measurement has more. */
-    public static LongStream seeds() {
-        return LongStream.rangeClosed(1, "measure".equals(System.getProperty("synap.logs")) ? 30 : 1);
+    /** Fixed, because a false alarm is allowed now and then. */
+    public static LongStream seeds(int count) {
+        return LongStream.rangeClosed(1, count);
     }
 
     /** Ten times as much from 8 to 18 o'clock. */

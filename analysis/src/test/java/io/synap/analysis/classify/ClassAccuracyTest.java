@@ -1,8 +1,8 @@
 package io.synap.analysis.classify;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.synap.analysis.Loghub;
 import io.synap.analysis.parse.Entry;
 import io.synap.analysis.parse.Level;
 import io.synap.analysis.parse.Received;
@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,7 +38,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * part of this project: {@code -Dsynap.loghub} names its folder. {@code -Dsynap.wrong=BGL,Linux} prints the mistakes in these sets.
  */
 class ClassAccuracyTest {
-    private static final Path LOGHUB = Path.of(System.getProperty("synap.loghub", "../../shared/data/loghub"));
     private static final Classifier BUILT_IN = new Classifier(List.of(), List.of());
     private static final List<Sample> SAMPLES = new ArrayList<>();
     private static final int ROUNDS = 20;
@@ -62,7 +60,6 @@ class ClassAccuracyTest {
 
     @BeforeAll
     static void classifyTheSamples() throws IOException {
-        assumeTrue(Files.isDirectory(LOGHUB), "the sample logs are absent");
         List<Label> labels;
         try (InputStream in = Objects.requireNonNull(ClassAccuracyTest.class.getResourceAsStream("labels.tsv"))) {
             labels = new String(in.readAllBytes(), StandardCharsets.UTF_8)
@@ -83,7 +80,7 @@ class ClassAccuracyTest {
 
     private static void mine(String set, List<Label> labels) throws IOException {
         // The first column of BGL is a label of Loghub, and not part of the log.
-        List<Received> lines = Files.readAllLines(LOGHUB.resolve(set).resolve(set + "_2k.log")).stream()
+        List<Received> lines = Files.readAllLines(Loghub.folder().resolve(set).resolve(set + "_2k.log")).stream()
                 .map(line -> Received.of(set.equals("BGL") ? line.replaceFirst("\\S+", "-") : line))
                 .toList();
         Miner miner = new Miner(Long.MAX_VALUE, _ -> {});

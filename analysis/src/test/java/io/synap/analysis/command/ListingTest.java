@@ -144,7 +144,7 @@ class ListingTest {
 
     @Test
     void likeAgreesWithRegularExpressions() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
         for (int round = 0; round < 2000; round++) {
             // The common start moves the rest across the words of the state.

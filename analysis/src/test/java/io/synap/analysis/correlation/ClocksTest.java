@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.analysis.anomaly.MadeLog;
 import java.util.HashSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ClocksTest {
@@ -80,7 +81,17 @@ class ClocksTest {
 
     @Test
     void unrelatedLogsHaveNoSkew() {
-        MadeLog.seeds().forEach(seed -> {
+        assertNoSkew(1);
+    }
+
+    @Test
+    @Tag("nightly")
+    void unrelatedLogsHaveNoSkewWithThirtySeeds() {
+        assertNoSkew(30);
+    }
+
+    private void assertNoSkew(int logs) {
+        MadeLog.seeds(logs).forEach(seed -> {
             MadeLog made = new MadeLog(seed);
             made.usual(3 * HOUR, 1000, time -> time / HOUR == 1 ? 1 : 0.1).source = "db";
             made.usual(3 * HOUR, 1000, time -> time / HOUR == 1 ? 1 : 0.1);

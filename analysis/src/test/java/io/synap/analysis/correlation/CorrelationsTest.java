@@ -12,8 +12,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 class CorrelationsTest {
     private final MadeLog log = new MadeLog(7);
@@ -60,15 +60,24 @@ class CorrelationsTest {
 
     @Test
     void independentStreamsGiveNoPair() {
+        assertNoPair(1);
+    }
+
+    @Test
+    @Tag("nightly")
+    void independentStreamsGiveNoPairWithThirtySeeds() {
+        assertNoPair(30);
+    }
+
+    private void assertNoPair(int logs) {
         independentLogs().forEach((name, maker) -> {
-            List<Correlation> found = MadeLog.seeds()
+            List<Correlation> found = MadeLog.seeds(logs)
                     .mapToObj(MadeLog::new)
                     .flatMap(made -> {
                         maker.accept(made);
                         return pairs(made, Correlations.Options.DEFAULT).stream();
                     })
                     .toList();
-            long logs = MadeLog.seeds().count();
             System.out.printf(
                     "false correlations, %s: %d in %d logs with the seeds from 1 on%n", name, found.size(), logs);
             assertThat(found).as(name).isEmpty();
@@ -149,7 +158,7 @@ class CorrelationsTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "synap.logs", matches = "measure")
+    @Tag("nightly")
     void millionsOfRecordsWithManyPatternsFitIntoBoundedMemory() {
         long before = MadeLog.usedBytes();
         Correlations correlations = new Correlations(MadeLog.UNKNOWN, Correlations.Options.DEFAULT);

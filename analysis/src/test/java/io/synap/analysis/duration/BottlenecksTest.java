@@ -102,7 +102,7 @@ class BottlenecksTest {
 
     @Test
     void percentilesAreWithinOnePercent() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
         double[] values = new double[5000];
         Arrays.setAll(values, i -> i % 10 == 0 ? 0 : Math.pow(10, random.nextDouble(-4, 8)));

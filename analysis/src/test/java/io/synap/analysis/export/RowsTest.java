@@ -110,7 +110,7 @@ class RowsTest {
 
     @Test
     void noPartOfARandomTextStartsAFormula() throws IOException {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
         for (int i = 0; i < 3000; i++) {
             StringBuilder text = new StringBuilder();

@@ -1,8 +1,8 @@
 package io.synap.analysis.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.synap.analysis.Loghub;
 import io.synap.analysis.parse.Entry;
 import io.synap.analysis.parse.Received;
 import io.synap.analysis.parse.StreamParser;
@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Test;
  * data is not part of this project: {@code -Dsynap.loghub} names its folder.
  */
 class AccuracyTest {
-    private static final Path LOGHUB = Path.of(System.getProperty("synap.loghub", "../../shared/data/loghub"));
     private static final Pattern LABEL = Pattern.compile(",(E\\d+),");
 
     private static Set<List<Integer>> groups(List<String> labels) {
@@ -49,8 +48,7 @@ class AccuracyTest {
 
     @Test
     void aSourceThatDeliversSingleLinesHasTheTimesAndMessagesOfTheFile() throws IOException {
-        assumeTrue(Files.isDirectory(LOGHUB), "the sample logs are absent");
-        try (Stream<Path> files = Files.walk(LOGHUB)) {
+        try (Stream<Path> files = Files.walk(Loghub.folder())) {
             for (Path log :
                     files.filter(each -> each.toString().endsWith("_2k.log")).toList()) {
                 List<Received> lines = Files.readAllLines(log).stream()
@@ -72,9 +70,8 @@ class AccuracyTest {
 
     @Test
     void almostAllLinesAreGroupedAsTheirLabelsSay() throws IOException {
-        assumeTrue(Files.isDirectory(LOGHUB), "the sample logs are absent");
         Map<String, Double> bySet = new TreeMap<>();
-        try (Stream<Path> files = Files.walk(LOGHUB)) {
+        try (Stream<Path> files = Files.walk(Loghub.folder())) {
             for (Path log :
                     files.filter(each -> each.toString().endsWith("_2k.log")).toList()) {
                 bySet.put(log.getFileName().toString(), accuracy(log));

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.synap.analysis.Loghub;
 import io.synap.analysis.file.FileMiner;
 import io.synap.analysis.pattern.PatternSummary;
 import java.io.ByteArrayOutputStream;
@@ -24,6 +25,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,7 +36,6 @@ class QuestionsTest {
     /** The shares of the questions that have an answer among the first five patterns. */
     private record Shares(double bm25, double withSynonyms, double vectors, double fused) {}
 
-    private static final Path LOGHUB = Path.of(System.getProperty("synap.loghub", "../../shared/data/loghub"));
     private static final Pattern LABEL = Pattern.compile(",(E\\d+),");
     private static final int FIRST = 5;
 
@@ -46,8 +47,7 @@ class QuestionsTest {
 
     @BeforeAll
     static void mine() throws IOException {
-        assumeTrue(Files.isDirectory(LOGHUB), "the sample logs are absent");
-        try (Stream<Path> files = Files.walk(LOGHUB)) {
+        try (Stream<Path> files = Files.walk(Loghub.folder())) {
             for (Path log :
                     files.filter(each -> each.toString().endsWith("_2k.log")).toList()) {
                 mine(log);
@@ -163,9 +163,10 @@ class QuestionsTest {
     }
 
     @Test
+    @Tag("nightly")
     void theModelFindsMoreThanBm25Alone() throws IOException {
         String folder = System.getProperty("synap.model", "");
-        assumeTrue(!folder.isEmpty(), "no model is named");
+        assumeTrue(!folder.isEmpty(), "The embedding model is missing: name its folder with -Dsynap.model");
         Shares shares = measure(folder);
 
         assertThat(shares.fused()).isGreaterThanOrEqualTo(0.8).isGreaterThan(shares.bm25());

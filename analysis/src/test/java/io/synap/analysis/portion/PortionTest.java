@@ -49,7 +49,7 @@ class PortionTest {
 
     @Test
     void portionsOfAnyResultFitAndHaveEachRowOnce() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
         for (int round = 0; round < 20; round++) {
             ObjectNode result = Json.MAPPER.createObjectNode().put("link", text(random));

@@ -1,8 +1,8 @@
 package io.synap.analysis.redaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.synap.analysis.Loghub;
 import io.synap.analysis.store.Json;
 import io.synap.analysis.store.RedactionSettings;
 import java.io.IOException;
@@ -14,12 +14,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 final class RedactionTest {
-
-    private static final Path LOGHUB = Path.of(System.getProperty("synap.loghub", "../../shared/data/loghub"));
 
     /** Lines as they are given, with what must go between « and », and its kind after a bar unless it is a secret. */
     private static final String CASES = """
@@ -188,10 +187,10 @@ final class RedactionTest {
 
     /** Loghub has no real secrets, cards or phone numbers, so every such hit is a false one. */
     @Test
+    @Tag("nightly")
     void loghubHasFewFalseHits() throws IOException {
-        assumeTrue(Files.isDirectory(LOGHUB) && "measure".equals(System.getProperty("synap.logs")));
         Map<String, Integer> lines = new TreeMap<>();
-        try (Stream<Path> files = Files.walk(LOGHUB)) {
+        try (Stream<Path> files = Files.walk(Loghub.folder())) {
             for (Path file :
                     files.filter(each -> each.toString().endsWith(".log")).toList()) {
                 for (String line : Files.readAllLines(file, StandardCharsets.ISO_8859_1)) {

@@ -31,7 +31,7 @@ class JsonValueTest {
 
     @Test
     void readsWhatJacksonWrites() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
         int[] symbols = "\"\\/{}[],: \n\t\0auñ€😀".codePoints().toArray();
         ArrayNode array = Json.MAPPER.createArrayNode();

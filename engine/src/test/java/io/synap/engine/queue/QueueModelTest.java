@@ -26,7 +26,8 @@ final class QueueModelTest {
             try (QueueStore store = new QueueStore(random.nextLong())) {
                 for (int i = 0; i < 4_000; i++) {
                     Operation operation = history.next();
-                    String context = round + "." + i + ": " + operation;
+                    String context =
+                            round + "." + i + ": " + operation.getClass().getSimpleName();
                     model.apply(operation, history.now);
                     store.now = history.now;
                     List<QueueStore.Received> received = new ArrayList<>();

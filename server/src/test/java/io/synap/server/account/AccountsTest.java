@@ -79,7 +79,8 @@ final class AccountsTest {
         try (AccountLab lab = AccountLab.withAdministrator()) {
             long wrong = Long.MAX_VALUE;
             long unknown = Long.MAX_VALUE;
-            for (int round = 0; round < 5; round++) {
+            // Load only adds time, so further rounds bring both minimums closer to the true cost.
+            for (int round = 0; round < 5 || (round < 200 && unknown <= wrong / 2); round++) {
                 wrong = Math.min(wrong, refusalNanos(lab, "root"));
                 unknown = Math.min(unknown, refusalNanos(lab, "nobody"));
             }
@@ -132,11 +133,16 @@ final class AccountsTest {
                             .toCompletableFuture())
                     .limit(100)
                     .toList();
+            // Each guess that was verified in the meantime has freed a place for another one.
+            long verified = guesses.stream()
+                    .filter(CompletableFuture::isDone)
+                    .filter(guess -> AccountLab.errorOf(() -> AccountLab.await(guess)) != ErrorCode.OVERLOADED)
+                    .count();
             assertThat(lab.login("root").isValid()).isTrue();
             long refused = guesses.stream()
                     .filter(guess -> AccountLab.errorOf(() -> AccountLab.await(guess)) == ErrorCode.OVERLOADED)
                     .count();
-            assertThat(refused).isBetween(80L, 84L);
+            assertThat(refused).isBetween(83 - verified, 84L);
         }
     }
 

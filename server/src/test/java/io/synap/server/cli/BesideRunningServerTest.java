@@ -5,14 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
+import io.synap.server.Ports;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.process.RespClient;
 import java.io.Closeable;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -114,13 +113,8 @@ final class BesideRunningServerTest {
 
     @Test
     void theRedisPortIsThatOfTheNamedServer() throws IOException {
-        int port;
-        int respPort;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ServerSocket second = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-            respPort = second.getLocalPort();
-        }
+        int port = Ports.free();
+        int respPort = Ports.free();
         SynapServer other = TestServer.start(
                 config("named", "http.port=" + port, "resp.port=" + respPort, "resp.connections_max=77"));
         try (Closeable _ = other::close) {
@@ -156,8 +150,7 @@ final class BesideRunningServerTest {
         SynapServer closed =
                 TestServer.start(config("windows", "http.port=0", "resp.port=0", "auth.admin_key_file=" + own));
         try (Closeable _ = closed::close) {
-            TypedCommands synap =
-                    new TypedCommands(Integer.parseInt(closed.describe().replaceFirst(".*http=\\S+:(\\d+).*", "$1")));
+            TypedCommands synap = new TypedCommands(TestServer.httpPort(closed));
 
             assertThat(synap.printed("kv set a 1 --key-file " + typed, "")).isEqualTo("OK, version 1\n");
             assertThat(synap.printed("metrics", "")).startsWith("error: UNAUTHENTICATED");
@@ -165,9 +158,8 @@ final class BesideRunningServerTest {
                     .isEqualTo("x\n\ny\n");
             assertThat(synap.printed("user add ann --key-file " + typed, "\ufeffher password\r\n"))
                     .contains("created");
-            try (SynapClient ann = SynapClient.connect(new ClientOptions()
-                    .endpoint(closed.describe().replaceFirst(".*http=(\\S+).*", "$1"))
-                    .user("ann", "her password"))) {
+            try (SynapClient ann = SynapClient.connect(
+                    new ClientOptions().endpoint(TestServer.httpAddress(closed)).user("ann", "her password"))) {
                 assertThatThrownBy(() -> ann.kv().blocking().get("a")).hasMessageContaining("NO_PERMISSION");
             }
         }
@@ -196,7 +188,7 @@ final class BesideRunningServerTest {
         SynapServer closed =
                 TestServer.start(config("closed", "http.port=0", "resp.port=0", "auth.admin_key_file=" + key));
         try (Closeable _ = closed::close) {
-            String address = closed.describe().replaceFirst(".*http=(\\S+).*", "$1");
+            String address = TestServer.httpAddress(closed);
             AtomicReference<String> message = new AtomicReference<>();
             new CommandLine(new SynapCommand())
                     .setExecutionExceptionHandler((failure, line, parsed) -> {

@@ -3,7 +3,7 @@ package io.synap.server.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.process.ServerProcess;
+import io.synap.server.lifecycle.ProgramServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -25,12 +25,12 @@ final class ClientCommandsTest {
     @TempDir
     private static Path folder;
 
-    private static ServerProcess server;
+    private static ProgramServer server;
     private static TypedCommands synap;
 
     @BeforeAll
-    static void start() {
-        server = ServerProcess.start(folder.resolve("data"));
+    static void start() throws IOException {
+        server = new ProgramServer(folder.resolve("data"));
         synap = new TypedCommands(server.httpPort(), server.respPort());
     }
 

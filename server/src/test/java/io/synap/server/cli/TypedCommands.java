@@ -7,7 +7,6 @@ import io.synap.cli.command.TerminalInfo;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Map;
 import org.jline.reader.impl.DefaultParser;
 import picocli.CommandLine;
@@ -58,9 +57,9 @@ public final class TypedCommands {
                 environment,
                 new Connections())) {
             CommandLine root = new CommandLine(new SynapCommand());
-            ClientCommands.addTo(root, here);
-            List<String> words = new DefaultParser().parse(line, 0).words();
-            return root.execute(words.toArray(String[]::new));
+            String[] words = new DefaultParser().parse(line, 0).words().toArray(String[]::new);
+            ClientCommands.addTo(root, here, words);
+            return root.execute(words);
         }
     }
 }

@@ -19,7 +19,8 @@ import io.synap.client.pubsub.BlockingPubSub;
 import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.pubsub.SubscribeOptions;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.process.ServerProcess;
+import io.synap.server.lifecycle.ProgramServer;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,13 +44,13 @@ final class ChannelClientTest {
     @TempDir
     private static Path folder;
 
-    private static ServerProcess server;
+    private static ProgramServer server;
     private static SynapClient client;
     private static BlockingPubSub<String> pubsub;
 
     @BeforeAll
-    static void start() {
-        server = ServerProcess.start(folder.resolve("data"), "presence.grace_millis=10");
+    static void start() throws IOException {
+        server = new ProgramServer(folder.resolve("data"), "presence.grace_millis=10");
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
         pubsub = client.pubsub().blocking();
     }

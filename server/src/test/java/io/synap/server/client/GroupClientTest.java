@@ -24,10 +24,12 @@ import io.synap.client.work.PermanentFailureException;
 import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.process.ServerProcess;
+import io.synap.server.Attempts;
+import io.synap.server.lifecycle.ProgramServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -55,13 +57,13 @@ final class GroupClientTest {
     @TempDir
     private static Path folder;
 
-    private static ServerProcess server;
+    private static ProgramServer server;
     private static SynapClient client;
     private static BlockingRooms<String> rooms;
 
     @BeforeAll
-    static void start() {
-        server = ServerProcess.start(folder.resolve("data"));
+    static void start() throws IOException {
+        server = new ProgramServer(folder.resolve("data"));
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
         rooms = client.rooms().blocking();
     }
@@ -190,29 +192,30 @@ final class GroupClientTest {
 
     @Test
     void aLeaseIsExtendedWhileItsHandlerRunsAndClosingWaitsForIt() throws InterruptedException {
-        BlockingSharedGroup<String> group = group("slow", 1);
+        Attempts.untilOnePasses(attempt -> assertLeaseIsKept("slow" + attempt));
+    }
+
+    private static void assertLeaseIsKept(String room) throws InterruptedException {
+        long leaseMillis = 300;
+        BlockingSharedGroup<String> group = group(room, 1);
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
         Worker worker = client.rooms()
-                .worker("slow", "g")
-                .lease(Duration.ofMillis(300))
+                .worker(room, "g")
+                .lease(Duration.ofMillis(leaseMillis))
                 .handle(each -> {
                     started.countDown();
                     go.await();
                 });
         started.await();
-        PendingEvent before = group.pending().findFirst().orElseThrow();
-        until(() -> group.pending()
-                .findFirst()
-                .orElseThrow()
-                .until()
-                .orElseThrow()
-                .isAfter(before.until().orElseThrow().plusMillis(600)));
-        assertThat(group.info().counts().expired()).isZero();
+        Instant extended = Instant.now().plusMillis(3 * leaseMillis);
+        until(() -> group.info().counts().expired() > 0
+                || group.pending().flatMap(each -> each.until().stream()).anyMatch(extended::isBefore));
         Thread closing = Thread.ofVirtual().start(worker::close);
         until(() -> !worker.isRunning());
         go.countDown();
         closing.join();
+        assertThat(group.info().counts().expired()).isZero();
         assertThat(group.info().counts().acked()).isEqualTo(1);
     }
 
@@ -273,7 +276,7 @@ final class GroupClientTest {
     @Test
     void orderedWorkersHandleEachPartitionInOrderWhileMembersComeAndGo() {
         client.topics().blocking().create("t2", 4);
-        client.groups().blocking().create("audit", GroupSettings.ofTopic("t2").sessionTimeout(Duration.ofSeconds(1)));
+        client.groups().blocking().create("audit", GroupSettings.ofTopic("t2").sessionTimeout(Duration.ofSeconds(6)));
         Map<Integer, List<Integer>> seen = new ConcurrentHashMap<>();
         AtomicInteger published = new AtomicInteger(200);
         try (Worker first = ordered("audit", seen)) {

@@ -18,7 +18,8 @@ import io.synap.client.kv.SetOptions;
 import io.synap.client.kv.SetResult;
 import io.synap.client.kv.Versioned;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.process.ServerProcess;
+import io.synap.server.lifecycle.ProgramServer;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -45,14 +46,14 @@ final class KvClientTest {
     @TempDir
     private static Path folder;
 
-    private static ServerProcess server;
+    private static ProgramServer server;
     private static SynapClient client;
 
     private BlockingKv<String> kv;
 
     @BeforeAll
-    static void start() {
-        server = ServerProcess.start(folder.resolve("data"));
+    static void start() throws IOException {
+        server = new ProgramServer(folder.resolve("data"));
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
     }
 

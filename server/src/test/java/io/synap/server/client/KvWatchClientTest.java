@@ -8,7 +8,8 @@ import io.synap.client.kv.BlockingKv;
 import io.synap.client.kv.KeyEvent;
 import io.synap.client.kv.KeyWatch;
 import io.synap.client.kv.ScanQuery;
-import io.synap.server.process.ServerProcess;
+import io.synap.server.lifecycle.ProgramServer;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,14 +31,14 @@ final class KvWatchClientTest {
     @TempDir
     private static Path folder;
 
-    private static ServerProcess server;
+    private static ProgramServer server;
     private static SynapClient client;
 
     private BlockingKv<String> kv;
 
     @BeforeAll
-    static void start() {
-        server = ServerProcess.start(folder.resolve("data"));
+    static void start() throws IOException {
+        server = new ProgramServer(folder.resolve("data"));
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
     }
 

@@ -10,8 +10,9 @@ import io.synap.client.error.UnavailableException;
 import io.synap.client.kv.BlockingKv;
 import io.synap.client.kv.Kv;
 import io.synap.server.Eventually;
+import io.synap.server.lifecycle.ProgramServer;
 import io.synap.server.process.FaultProxy;
-import io.synap.server.process.ServerProcess;
+import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,14 +40,14 @@ final class NetworkFaultsTest {
     @TempDir
     private static Path folder;
 
-    private static ServerProcess server;
+    private static ProgramServer server;
 
     private FaultProxy network;
     private SynapClient client;
 
     @BeforeAll
-    static void startServer() {
-        server = ServerProcess.start(folder.resolve("data"), "persistence.enabled=false");
+    static void startServer() throws IOException {
+        server = new ProgramServer(folder.resolve("data"), "persistence.enabled=false");
     }
 
     @AfterAll
@@ -57,10 +58,11 @@ final class NetworkFaultsTest {
     @BeforeEach
     void connect() {
         network = new FaultProxy(server.httpPort());
-        client = SynapClient.connect(new ClientOptions()
-                .endpoint(network.endpoint())
-                .backoff(Duration.ofMillis(5), Duration.ofMillis(50))
-                .keepAlive(Duration.ofMillis(100), Duration.ofMillis(400)));
+        client = SynapClient.connect(options());
+    }
+
+    private ClientOptions options() {
+        return new ClientOptions().endpoint(network.endpoint()).backoff(Duration.ofMillis(5), Duration.ofMillis(50));
     }
 
     @AfterEach
@@ -82,6 +84,8 @@ final class NetworkFaultsTest {
 
     @Test
     void aConnectionThatPassesNothingAnyMoreIsReplaced() {
+        client.close();
+        client = SynapClient.connect(options().keepAlive(Duration.ofMillis(100), Duration.ofMillis(400)));
         for (FaultProxy.From side : FaultProxy.From.values()) {
             BlockingKv<String> kv = client.kv().blocking();
             String counter = "counter:" + side;
@@ -117,12 +121,15 @@ final class NetworkFaultsTest {
     }
 
     @Test
-    void whatWasSentAndCannotBeRepeatedIsUndecided() {
+    void whatWasSentAndCannotBeRepeatedIsUndecided() throws IOException {
         BlockingKv<String> kv = client.kv().blocking();
         kv.set("from", "1");
         network.stall(FaultProxy.From.SERVER);
         CompletableFuture<Void> rename = client.kv().rename("from", "to").toCompletableFuture();
-        Eventually.until(() -> !client.isConnected());
+        try (RespClient direct = new RespClient(server.respPort())) {
+            Eventually.holds(() -> direct.call("GET", "to") != null);
+        }
+        network.reset();
         network.heal();
         assertThatThrownBy(rename::join)
                 .hasCauseInstanceOf(IndeterminateException.class)

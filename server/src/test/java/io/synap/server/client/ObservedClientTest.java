@@ -7,7 +7,9 @@ import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.metrics.MicrometerObserver;
 import io.synap.server.Eventually;
-import io.synap.server.process.ServerProcess;
+import io.synap.server.lifecycle.ProgramServer;
+import io.synap.server.process.FaultProxy;
+import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,11 +30,11 @@ final class ObservedClientTest {
     }
 
     @Test
-    void metersTellOfCallsAndConnections() {
-        try (ServerProcess server = ServerProcess.start(folder.resolve("data"));
-                SynapClient client = SynapClient.connect(new ClientOptions()
-                        .endpoint("127.0.0.1:" + server.httpPort())
-                        .observer(new MicrometerObserver(registry)))) {
+    void metersTellOfCallsAndConnections() throws IOException {
+        try (ProgramServer server = new ProgramServer(folder.resolve("data"));
+                FaultProxy network = new FaultProxy(server.httpPort());
+                SynapClient client = SynapClient.connect(
+                        new ClientOptions().endpoint(network.endpoint()).observer(new MicrometerObserver(registry)))) {
             client.kv().blocking().set("a", "1");
             client.kv().blocking().set("a", "2");
             assertThat(registry.get("synap.client.calls")
@@ -43,7 +45,8 @@ final class ObservedClientTest {
                     .isEqualTo(2);
             assertThat(connections("opened")).isEqualTo(1);
             assertThat(connections("lost")).isZero();
-            server.kill();
+            network.refuse();
+            network.reset();
             Eventually.until(() -> connections("lost") == 1);
         }
     }

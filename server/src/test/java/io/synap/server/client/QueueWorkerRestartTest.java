@@ -43,7 +43,7 @@ final class QueueWorkerRestartTest {
     void aWorkerGoesOnBehindARestartAndHandlesNothingTwice() throws IOException {
         ServerProcess server = start();
         try (CuttingRelay relay = new CuttingRelay(server.httpPort());
-                SynapClient client = QueueServer.clientOf(relay.port())) {
+                SynapClient client = LiveServer.clientOf(relay.port())) {
             BlockingQueues<String> queues = client.queues().blocking();
             queues.create("jobs");
             try (Worker _ = client.queues()

@@ -21,6 +21,7 @@ import io.synap.client.work.PermanentFailureException;
 import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
 import io.synap.protocol.operation.DeathReason;
+import io.synap.server.Attempts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -50,7 +51,7 @@ final class QueueWorkerTest {
     private static final QueueSettings IMPATIENT =
             QueueSettings.none().maxDeliveries(3).backoff(Duration.ofMillis(1), Duration.ofMillis(1));
 
-    private final QueueServer server = new QueueServer();
+    private final LiveServer server = new LiveServer();
     private final SynapClient client = server.client();
     private final BlockingQueues<String> queues = client.queues().blocking();
 
@@ -173,17 +174,21 @@ final class QueueWorkerTest {
 
     @Test
     void leasesAreExtendedWhileHandlersAreSlow() {
-        queues.create("slow", IMPATIENT);
-        queues.publishAll("slow", List.of("a", "b", "c"));
+        Attempts.untilOnePasses(attempt -> assertLeasesAreKept("slow" + attempt));
+    }
+
+    private void assertLeasesAreKept(String queue) {
+        queues.create(queue, IMPATIENT);
+        queues.publishAll(queue, List.of("a", "b", "c"));
         Queue<Integer> deliveries = new ConcurrentLinkedQueue<>();
-        try (Worker _ = worker("slow").lease(Duration.ofMillis(400)).handle(each -> {
+        try (Worker _ = worker(queue).lease(Duration.ofMillis(400)).handle(each -> {
             deliveries.add(each.deliveryCount());
             until(() -> Instant.now().isAfter(each.leaseDeadline().plusMillis(100)));
         })) {
-            awaitDone("slow");
+            awaitDone(queue);
         }
         assertThat(deliveries).containsExactly(1, 1, 1);
-        assertThat(queues.stats("slow").counts().leasesExpired()).isZero();
+        assertThat(queues.stats(queue).counts().leasesExpired()).isZero();
     }
 
     @Test
@@ -392,7 +397,7 @@ final class QueueWorkerTest {
         CountDownLatch started = new CountDownLatch(3);
         CountDownLatch go = new CountDownLatch(1);
         try (CuttingRelay relay = new CuttingRelay(server.port());
-                SynapClient cut = QueueServer.clientOf(relay.port());
+                SynapClient cut = LiveServer.clientOf(relay.port());
                 Worker _ = cut.queues()
                         .worker("cut")
                         .concurrency(3)

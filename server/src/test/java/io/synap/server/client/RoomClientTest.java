@@ -23,7 +23,8 @@ import io.synap.client.room.RoomSettings;
 import io.synap.client.room.TopicInfo;
 import io.synap.client.room.Trim;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.process.ServerProcess;
+import io.synap.server.lifecycle.ProgramServer;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -47,13 +48,13 @@ final class RoomClientTest {
     @TempDir
     private static Path folder;
 
-    private static ServerProcess server;
+    private static ProgramServer server;
     private static SynapClient client;
     private static BlockingRooms<String> rooms;
 
     @BeforeAll
-    static void start() {
-        server = ServerProcess.start(folder.resolve("data"));
+    static void start() throws IOException {
+        server = new ProgramServer(folder.resolve("data"));
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
         rooms = client.rooms().blocking();
     }

@@ -14,8 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ConfigReferenceTest {
     private static final Path PROJECT = Path.of("..");
     private static final String HOW_TO_REGENERATE = "%s differs from the settings' declarations; regenerate it with"
-            + " 'mvn -pl server -am -Dsynap.regenerate=true"
-            + " -Dtest=ConfigReferenceTest -Dsurefire.failIfNoSpecifiedTests=false test'";
+            + " './synap test ConfigReferenceTest -Dsynap.regenerate=true'";
 
     private final ConfigReference reference = new ConfigReference(Catalogue.OF_SYNAP);
 

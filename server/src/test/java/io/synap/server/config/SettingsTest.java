@@ -27,8 +27,11 @@ class SettingsTest {
     /** A value other than the default for every setting. */
     private static final Map<String, String> OTHERS = others();
 
+    private static final SynapConfig DEFAULTS = SynapConfig.defaults();
+    private static final Map<String, Object> DEFAULT_VALUES = Catalogue.OF_SYNAP.valuesOf(DEFAULTS);
+
     @TempDir
-    Path folder;
+    static Path folder;
 
     @Test
     void defaultsAreTheseValues() {
@@ -213,7 +216,7 @@ class SettingsTest {
     @ParameterizedTest
     @MethodSource("settings")
     void liveSettingsChangeAndOthersDoNot(SettingDefinition setting) {
-        LiveSettings live = new LiveSettings(SynapConfig.defaults());
+        LiveSettings live = new LiveSettings(DEFAULTS);
         Map<String, String> change = Map.of(setting.path(), other(setting));
         if (setting.live()) {
             live.change(change);
@@ -244,14 +247,16 @@ class SettingsTest {
     }
 
     @Test
-    void withoutAFileTheOneInTheWorkingFolderIsTakenAndElseTheDefaults() throws IOException {
-        assertThat(SynapConfig.load(null, folder, Map.of(), List.of())).isEqualTo(SynapConfig.defaults());
-        Files.writeString(folder.resolve("config.yml"), "http: {port: 1}");
-        assertThat(SynapConfig.load(null, folder, Map.of(), List.of()).http().port())
+    void withoutAFileTheOneInTheWorkingFolderIsTakenAndElseTheDefaults(@TempDir Path working) throws IOException {
+        assertThat(SynapConfig.load(null, working, Map.of(), List.of())).isEqualTo(SynapConfig.defaults());
+        Files.writeString(working.resolve("config.yml"), "http: {port: 1}");
+        assertThat(SynapConfig.load(null, working, Map.of(), List.of()).http().port())
                 .isEqualTo(1);
         Path named = file("http: {port: 2}");
         Map<String, String> environment = Map.of("SYNAP_CONFIG", named.toString());
-        assertThat(SynapConfig.load(null, folder, environment, List.of()).http().port())
+        assertThat(SynapConfig.load(null, working, environment, List.of())
+                        .http()
+                        .port())
                 .isEqualTo(2);
     }
 
@@ -292,7 +297,7 @@ class SettingsTest {
     }
 
     private static void assertChanged(SettingDefinition setting, SynapConfig config) {
-        Map<String, Object> expected = new LinkedHashMap<>(Catalogue.OF_SYNAP.valuesOf(SynapConfig.defaults()));
+        Map<String, Object> expected = new LinkedHashMap<>(DEFAULT_VALUES);
         Object value = setting.type().read(other(setting)).orElseThrow();
         assertThat(value).isNotEqualTo(setting.byDefault());
         expected.put(setting.path(), value);

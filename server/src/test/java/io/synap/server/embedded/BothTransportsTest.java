@@ -27,8 +27,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Timeout;
@@ -39,7 +37,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** An application gets the same results from a server in its own process and over the network. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class BothTransportsTest {
-    private static final Pattern HTTP = Pattern.compile("http=(\\S+)");
 
     /** A kind of connection to the server. */
     enum Way {
@@ -50,9 +47,7 @@ class BothTransportsTest {
             if (this == EMBEDDED) {
                 return SynapClient.over(server.transport(), new ClientOptions());
             }
-            Matcher address = HTTP.matcher(server.describe());
-            assertThat(address.find()).isTrue();
-            return SynapClient.connect(address.group(1));
+            return SynapClient.connect(TestServer.httpAddress(server));
         }
     }
 

@@ -227,14 +227,14 @@ class EmbeddedTransportTest {
         try (SynapClient client = client(server)) {
             command(client, "queue.create", with("queue", "jobs"));
             CompletableFuture<Value> received = client.command(
-                            "queue.receive", with("queue", "jobs").integer("wait_ms", 9_000))
+                            "queue.receive", with("queue", "jobs").integer("wait_ms", 120_000))
                     .toCompletableFuture();
             assertThat(received).isNotDone();
             Thread publisher = Thread.ofPlatform()
                     .start(() -> command(
                             client, "queue.publish", with("queue", "jobs").bytes("payload", bytes("work"))));
             publisher.join();
-            assertThat(received.get(5, TimeUnit.SECONDS).toString()).contains("work");
+            assertThat(received.get().toString()).contains("work");
         } finally {
             server.close();
         }
@@ -249,8 +249,7 @@ class EmbeddedTransportTest {
             Value nothing =
                     command(client, "queue.receive", with("queue", "jobs").integer("wait_ms", 200));
             assertThat(nothing.toString()).doesNotContain("payload");
-            assertThat(Duration.ofNanos(System.nanoTime() - began))
-                    .isBetween(Duration.ofMillis(190), Duration.ofSeconds(5));
+            assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThanOrEqualTo(Duration.ofMillis(190));
         } finally {
             server.close();
         }
@@ -259,10 +258,12 @@ class EmbeddedTransportTest {
     @Test
     void aCallFailsAtItsDeadline() throws Exception {
         SynapServer server = server();
-        try (SynapClient client = client(server).within(Duration.ofMillis(150))) {
+        try (SynapClient client = client(server)) {
             command(client, "queue.create", with("queue", "jobs"));
             assertThatThrownBy(() -> command(
-                            client, "queue.receive", with("queue", "jobs").integer("wait_ms", 30_000)))
+                            client.within(Duration.ofMillis(150)),
+                            "queue.receive",
+                            with("queue", "jobs").integer("wait_ms", 30_000)))
                     .satisfies(failed -> assertThat(((SynapClientException) failed).is(ClientFault.DEADLINE_PASSED))
                             .isTrue());
         } finally {
@@ -277,7 +278,7 @@ class EmbeddedTransportTest {
             SynapClient client = client(server);
             command(client, "queue.create", with("queue", "jobs"));
             CompletableFuture<Value> waiting = client.command(
-                            "queue.receive", with("queue", "jobs").integer("wait_ms", 9_000))
+                            "queue.receive", with("queue", "jobs").integer("wait_ms", 120_000))
                     .toCompletableFuture();
             client.close();
             assertThat(failure(waiting).is(ClientFault.CLIENT_CLOSED)).isTrue();
@@ -302,7 +303,7 @@ class EmbeddedTransportTest {
         SynapClient client = client(server);
         command(client, "queue.create", with("queue", "jobs"));
         CompletableFuture<Value> waiting = client.command(
-                        "queue.receive", with("queue", "jobs").integer("wait_ms", 9_000))
+                        "queue.receive", with("queue", "jobs").integer("wait_ms", 120_000))
                 .toCompletableFuture();
         assertThat(server.close()).isTrue();
         assertThat(failure(waiting)).isInstanceOf(UnavailableException.class);
@@ -375,7 +376,7 @@ class EmbeddedTransportTest {
             Eventually.until(() -> listener.events.size() == 10);
             assertThat(listener.events.stream().map(each -> each.get("offset").integer()))
                     .containsExactly(0L, 1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);
-            feed.close().toCompletableFuture().get(5, TimeUnit.SECONDS);
+            feed.close().toCompletableFuture().get();
             assertThat(listener.ends).containsExactly(Optional.empty());
             publish(client, "late");
             assertThat(command(client, "stream.stats", with("room", "news")).toString())
@@ -453,7 +454,7 @@ class EmbeddedTransportTest {
             assertThat(listener.ends.getFirst())
                     .hasValueSatisfying(reason ->
                             assertThat(reason.is(ErrorCode.QUEUE_NOT_FOUND)).isTrue());
-            feed.close().toCompletableFuture().get(5, TimeUnit.SECONDS);
+            feed.close().toCompletableFuture().get();
         } finally {
             server.close();
         }

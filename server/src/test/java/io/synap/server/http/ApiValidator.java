@@ -22,10 +22,10 @@ final class ApiValidator {
     /** Limits, overload, and conflicts that depend on the time. Each other status must be listed. */
     private static final Set<Integer> BY_DEFAULT = Set.of(409, 413, 414, 429, 503, 507);
 
-    /** The schema of the specification is in a library. */
-    private static final JsonSchemaFactory FACTORY = JsonSchemaFactory.getInstance(
+    /** The schema of the specification is in a library. The factory caches tens of megabytes of it, so it is not static. */
+    private final JsonSchemaFactory factory = JsonSchemaFactory.getInstance(
             SpecVersion.VersionFlag.V202012,
-            factory -> factory.schemaMappers(
+            builder -> builder.schemaMappers(
                     mappers -> mappers.mapPrefix("https://spec.openapis.org/", "classpath:spec.openapis.org/")));
 
     /** Compiles only those parts of a schema that a value reaches. */
@@ -42,7 +42,7 @@ final class ApiValidator {
     /** What is not valid OpenAPI 3.1, also within the schemas. */
     List<String> faults() {
         return faults(
-                FACTORY.getSchema(SchemaLocation.of("https://spec.openapis.org/oas/3.1/schema-base/2022-10-07")),
+                factory.getSchema(SchemaLocation.of("https://spec.openapis.org/oas/3.1/schema-base/2022-10-07"), LAZY),
                 document);
     }
 
@@ -111,7 +111,7 @@ final class ApiValidator {
         if (schema.isMissingNode()) {
             return List.of();
         }
-        return faults(schemas.computeIfAbsent(schema, _ -> FACTORY.getSchema(closed(schema), LAZY)), value);
+        return faults(schemas.computeIfAbsent(schema, _ -> factory.getSchema(closed(schema), LAZY)), value);
     }
 
     private JsonNode closed(JsonNode schema) {

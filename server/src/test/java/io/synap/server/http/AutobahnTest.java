@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The Autobahn test suite against the echo: all of its cases, but for compression, which {@link WebSocketCompressionTest}
- * has and this packaging of the suite has not. It runs under Jython in a process of its own, with {@code mvn -Pautobahn}.
+ * has and this packaging of the suite has not. It runs under Jython in a process of its own, with {@code .ci/nightly autobahn}.
  */
 @Tag("nightly")
 final class AutobahnTest {

@@ -167,7 +167,7 @@ final class EnvelopeTest {
             kv.touch {'keys':['r','none','r']}                        -> {'count':2}
             kv.touch {'key':'none'}                                   -> {'count':0}
             kv.pexpire {'key':'r','ttl':5}                            -> INVALID_ARGUMENT
-            kv.pexpire {'key':'r','ttl_ms':5000}                      -> {'result':true}
+            kv.pexpire {'key':'r','ttl_ms':500000}                    -> {'result':true}
             kv.expireat {'key':'r','at':4102444800}                   -> {'result':true}
             kv.pexpireat {'key':'r','at_ms':4102444800000}            -> {'result':true}
             kv.pexpireat {'key':'r'}                                  -> INVALID_ARGUMENT
@@ -184,6 +184,7 @@ final class EnvelopeTest {
 
     @Test
     void setUnderstandsConditionsAndDeadlines() {
+        long began = System.currentTimeMillis();
         talk("""
             kv.set {'key':'o','value':'1','nx':true}                          -> {'success':true,'key':'o','written':true,'version':#}
             kv.set {'key':'o','value':'2','nx':true}                          -> {'success':true,'key':'o','written':false,'version':#}
@@ -196,7 +197,10 @@ final class EnvelopeTest {
             kv.set {'value':'o'}                                              -> INVALID_ARGUMENT
             kv.set {'key':5,'value':'o'}                                      -> INVALID_ARGUMENT
             """);
-        assertThat(command("kv.ttl", "{'key':'o'}")).startsWith("{'ttl':60,'ttl_ms':");
+        String[] left = command("kv.ttl", "{'key':'o'}").split("[:,}]", -1);
+        long millis = Long.parseLong(left[3]);
+        assertThat(millis).isBetween(began + 59_999 - System.currentTimeMillis(), 60_000L);
+        assertThat(left).startsWith("{'ttl'", Long.toString((millis + 500) / 1000), "'ttl_ms'");
     }
 
     @Test

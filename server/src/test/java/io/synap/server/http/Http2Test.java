@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.tls.TlsFiles;
+import io.synap.server.Attempts;
 import io.synap.server.Eventually;
 import io.synap.server.account.AccountChanges.Author;
 import io.synap.server.account.AccountLab;
@@ -65,6 +66,7 @@ class Http2Test {
     private static Certificates certificates;
 
     private HttpClient http;
+    private int port = server.port();
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
@@ -104,8 +106,8 @@ class Http2Test {
         http.shutdownNow();
     }
 
-    private static HttpRequest.Builder request(String method, String path, String credentials, String json) {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("https://localhost:" + server.port() + path))
+    private HttpRequest.Builder request(String method, String path, String credentials, String json) {
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("https://localhost:" + port + path))
                 .method(method, json.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(json))
                 .header("content-type", "application/json");
         return credentials.isEmpty() ? request : request.header("authorization", credentials);
@@ -153,16 +155,30 @@ class Http2Test {
 
     @Test
     void aBodyThatDoesNotArriveEndsOnlyItsRequest() {
-        CompletableFuture<HttpResponse<String>> waiting = begin(request("POST", RECEIVE, key, WAIT));
-        server.awaitWaiters(1);
-        try (SubmissionPublisher<ByteBuffer> body = new SubmissionPublisher<>()) {
+        Attempts.untilOnePasses(_ -> assertLongPollOutlivesBothTimeouts());
+    }
+
+    private void assertLongPollOutlivesBothTimeouts() {
+        HttpLimits limits = RunningServer.timeouts(700, 1_000);
+        try (RunningServer hasty = new RunningServer(limits, certificates, AccessControl.OPEN);
+                SubmissionPublisher<ByteBuffer> body = new SubmissionPublisher<>()) {
+            port = hasty.port();
+            // The timeout applies to every request with a body.
+            Eventually.until(() -> ask("PUT", "/api/v1/queues/jobs", "", "{}").statusCode() == 201);
+            CompletableFuture<HttpResponse<String>> waiting =
+                    begin(request("GET", "/queue/jobs/consume/c?wait_ms=30000", "", ""));
+            hasty.awaitWaiters(1);
+
             CompletableFuture<HttpResponse<String>> slow =
-                    begin(request("PUT", "/api/v1/kv/a", key, "").PUT(BodyPublishers.fromPublisher(body, 20)));
+                    begin(request("PUT", "/api/v1/kv/a", "", "").PUT(BodyPublishers.fromPublisher(body, 20)));
             body.submit(ByteBuffer.wrap(new byte[10]));
             assertThat(slow.join().body()).contains("REQUEST_TIMEOUT");
+
+            Eventually.until(() -> ask("POST", "/api/v1/queues/jobs/messages", "", "{\"payload\":\"ab\"}")
+                            .statusCode()
+                    == 201);
+            assertThat(waiting.join().body()).contains("\"payload\":[97,98]");
         }
-        publish("still here");
-        assertThat(waiting.join().body()).contains("still here");
     }
 
     @Test
@@ -238,10 +254,16 @@ class Http2Test {
     @Test
     void aClientThatSendsNoRequestIsDisconnected() throws IOException {
         byte[] settings = {0, 0, 0, 4, 0, 0, 0, 0, 0};
-        try (SSLSocket silent = open(server.port());
-                SSLSocket idle = open(server.port())) {
-            idle.getOutputStream().write(PREFACE);
-            idle.getOutputStream().write(settings);
+        HttpLimits limits = RunningServer.timeouts(700, RunningServer.NEVER_MILLIS);
+        try (RunningServer hasty = new RunningServer(limits, certificates, AccessControl.OPEN);
+                SSLSocket silent = openInTime(hasty.port());
+                SSLSocket idle = openInTime(hasty.port())) {
+            // A second write would fail if the limit has passed already.
+            idle.getOutputStream()
+                    .write(ByteBuffer.allocate(PREFACE.length + settings.length)
+                            .put(PREFACE)
+                            .put(settings)
+                            .array());
             for (SSLSocket each : List.of(silent, idle)) {
                 assertThat(each.getInputStream().readAllBytes()).isNotEmpty();
             }
@@ -271,6 +293,19 @@ class Http2Test {
 
     private static String hex(String text) {
         return HexFormat.of().formatHex(text.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    /** A short timeout for the headers also ends a slow handshake. */
+    private static SSLSocket openInTime(int port) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return open(port);
+            } catch (IOException tooSlow) {
+                if (attempt == 10) {
+                    throw tooSlow;
+                }
+            }
+        }
     }
 
     private static SSLSocket open(int port) throws IOException {

@@ -134,7 +134,8 @@ final class HttpLimitsTest {
 
     @Test
     void headersThatDripInAreCutOff() throws IOException {
-        try (Socket socket = server.connect()) {
+        try (RunningServer hasty = new RunningServer(RunningServer.timeouts(100, RunningServer.NEVER_MILLIS));
+                Socket socket = hasty.connect()) {
             OutputStream out = socket.getOutputStream();
             out.write("GET /health HTTP/1.1\r\nHost: local".getBytes(StandardCharsets.US_ASCII));
             assertThat(socket.getInputStream().read()).isEqualTo(-1);
@@ -144,8 +145,10 @@ final class HttpLimitsTest {
     @Test
     void aBodyThatDoesNotComeIsToldSoAndCutOff() throws IOException {
         String head = "PUT /api/v1/kv/x-never HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\nabc";
-        assertThat(server.exchange(head)).startsWith("HTTP/1.1 408").contains("REQUEST_TIMEOUT");
-        assertThat(server.send("GET /api/v1/kv/x-never", "").statusCode()).isEqualTo(404);
+        try (RunningServer hasty = new RunningServer(RunningServer.timeouts(RunningServer.NEVER_MILLIS, 100))) {
+            assertThat(hasty.exchange(head)).startsWith("HTTP/1.1 408").contains("REQUEST_TIMEOUT");
+            assertThat(hasty.send("GET /api/v1/kv/x-never", "").statusCode()).isEqualTo(404);
+        }
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.synap.server.http.ApiExample.Content;
 import io.synap.server.http.ApiInputs.Request;
 import io.synap.server.lifecycle.ProgramServer;
 import io.synap.server.lifecycle.SynapServer;
+import io.synap.server.lifecycle.TestServer;
 import io.synap.server.logs.FakeProvider;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
@@ -113,7 +114,7 @@ final class OpenApiContractTest {
                 "logs.ai.providers={local: {type: compatible, model: llama3.2, url: '" + FakeProvider.url("compatible")
                         + "'}}");
         server = SynapServer.start(new ConfigSource(config, Map.of(), settings).load());
-        main = server.describe().replaceFirst(".*http=(\\S+).*", "$1");
+        main = TestServer.httpAddress(server);
         document = new ApiValidator(get(main, "/openapi.json"));
         routes = document.routes();
         for (String file : ApiExample.FILES) {
@@ -242,7 +243,7 @@ final class OpenApiContractTest {
             for (ApiExample example : file("cluster")) {
                 send(main, KEY, request(example));
                 if (example.route().template().matches(".*/(cluster|drain|remove)")) {
-                    prove(member.httpAddress(), example);
+                    proveOnMember(member.httpAddress(), example);
                 } else {
                     refuseInvalid(member.httpAddress(), request(example), true);
                     send(member.httpAddress(), KEY, request(example));
@@ -256,7 +257,7 @@ final class OpenApiContractTest {
     void examplesOfTwoGroupsAreTrue() throws Exception {
         try (ProgramServer first = startMember("n1", "db1:15700");
                 var _ = startMember("m1", "db4:15700")) {
-            file("cluster").forEach(example -> prove(first.httpAddress(), example));
+            file("cluster").forEach(example -> proveOnMember(first.httpAddress(), example));
             file("cluster").forEach(example -> tryLimits(first.httpAddress(), example));
         }
     }
@@ -328,6 +329,19 @@ final class OpenApiContractTest {
             // On a slow machine, the edit of a pattern is applied after its response.
             boolean isLate = got.status() == 202 && got.body().text().contains("\"applied\":false");
             return isLate || (got.status() == example.status() && client.shows(example, got.body()));
+        });
+    }
+
+    /** A status omits what a member has not reported within a second, so it is polled. */
+    private void proveOnMember(String address, ApiExample example) {
+        if (!String.valueOf(example.route().method()).equals("GET")) {
+            prove(address, example);
+            return;
+        }
+        refuseInvalid(address, request(example), proved.add(example.route()));
+        Eventually.untilAskingRarely(() -> {
+            Response got = send(address, KEY, request(example));
+            return got.status() == example.status() && client.shows(example, got.body());
         });
     }
 

@@ -169,13 +169,19 @@ final class RoleTest {
         assertThat(wrong).isEmpty();
     }
 
+    /** With valid arguments, a benchmark would load the machine for the rest of the test. */
+    private static String arguments(String command) {
+        return command.equals("benchmark.start") ? "{\"duration_ms\":0}" : "{}";
+    }
+
     private static void askRoutes(Cluster cluster, String role, List<String> wrong) {
         for (Route route : TestRoutes.all()) {
             String line = route.method() + " " + route.template().replaceAll("\\{\\w+}", "999");
             // Without this wrong argument, a profile would be recorded for a long time.
             line += route.template().endsWith("/profile") ? "?duration_ms=0" : "";
-            HttpResponse<byte[]> response =
-                    route.body() == Route.Body.NONE ? cluster.server.send(line, "") : call(cluster.server, line, "{}");
+            HttpResponse<byte[]> response = route.body() == Route.Body.NONE
+                    ? cluster.server.send(line, "")
+                    : call(cluster.server, line, arguments(route.command()));
             CommandSpec spec = CommandCatalogue.get(route.command());
             boolean unavailable = response.statusCode() == 503;
             String answer = RunningServer.text(response);
@@ -210,7 +216,7 @@ final class RoleTest {
         try (SocketClient socket = SocketClient.open(cluster.server, "/ws")) {
             for (String name : TestRoutes.commands().names()) {
                 CommandSpec spec = CommandCatalogue.get(name);
-                String request = envelope(name, "{}");
+                String request = envelope(name, arguments(name));
                 socket.text(request);
                 List<String> answers = new ArrayList<>(List.of(
                         RunningServer.text(call(cluster.server, "POST /api/v1/command", request)),

@@ -8,6 +8,7 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.Slots;
 import io.synap.replication.Persistence;
 import io.synap.replication.log.Journal;
+import io.synap.server.Eventually;
 import io.synap.server.LateMajority;
 import io.synap.server.TestLoops;
 import io.synap.server.account.TestAccounts;
@@ -76,19 +77,22 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** A real server on a real socket, without persistence, and the ways to talk to it. Thread-safe. */
 final class RunningServer implements AutoCloseable {
-    static final HttpLimits LIMITS =
-            new HttpLimits(1024 * 1024, 8L * 1024 * 1024, 64, 16 * 1024, 64 * 1024, 700, 1500, 30_000, 32 * 1024);
+    /** No test reaches this timeout. A test of a timeout starts a server of its own. */
+    static final int NEVER_MILLIS = 600_000;
+
+    static final HttpLimits LIMITS = timeouts(NEVER_MILLIS, NEVER_MILLIS);
 
     static final CallLimits CALL_LIMITS = new CallLimits(2_000, 60_000, 1_000, 1_000, 32 * 1024 * 1024);
 
     static final QueueLimits QUEUE_LIMITS = new QueueLimits(64 * 1024, 100);
     static final TopicLimits TOPIC_LIMITS = new TopicLimits(64, 200, 40, 5);
 
-    static final SseLimits EVENTS = new SseLimits(128 * 1024, 2_000, 1_000);
+    static final SseLimits EVENTS = new SseLimits(128 * 1024, NEVER_MILLIS, NEVER_MILLIS);
 
     static final ChannelLimits CHANNELS = new ChannelLimits(100, 64 * 1024, false);
 
@@ -132,6 +136,21 @@ final class RunningServer implements AutoCloseable {
         this(LIMITS, newEngine(), null, false, webSockets);
     }
 
+    /** A server for server-sent events. */
+    RunningServer(SseLimits events) {
+        this(
+                LIMITS,
+                newEngine(),
+                null,
+                false,
+                WebSocketSettings.DEFAULTS,
+                loopback(),
+                TrustedProxies.NONE,
+                AccessControl.OPEN,
+                ListenerTls.NONE,
+                events);
+    }
+
     /** A server for the pages of these origins. */
     RunningServer(List<String> origins) {
         this(
@@ -143,7 +162,8 @@ final class RunningServer implements AutoCloseable {
                 new OriginGuard(origins),
                 TrustedProxies.NONE,
                 AccessControl.OPEN,
-                ListenerTls.NONE);
+                ListenerTls.NONE,
+                EVENTS);
     }
 
     /** A server behind proxies. */
@@ -157,7 +177,8 @@ final class RunningServer implements AutoCloseable {
                 origins,
                 proxies,
                 AccessControl.OPEN,
-                ListenerTls.NONE);
+                ListenerTls.NONE,
+                EVENTS);
     }
 
     /** A server that asks this who may execute what. */
@@ -180,7 +201,8 @@ final class RunningServer implements AutoCloseable {
                 loopback(),
                 TrustedProxies.NONE,
                 control,
-                tls);
+                tls,
+                EVENTS);
     }
 
     private static OriginGuard loopback() {
@@ -198,7 +220,8 @@ final class RunningServer implements AutoCloseable {
                 loopback(),
                 TrustedProxies.NONE,
                 AccessControl.OPEN,
-                ListenerTls.NONE);
+                ListenerTls.NONE,
+                EVENTS);
     }
 
     private RunningServer(
@@ -210,7 +233,8 @@ final class RunningServer implements AutoCloseable {
             OriginGuard origins,
             TrustedProxies proxies,
             AccessControl control,
-            ListenerTls tls) {
+            ListenerTls tls,
+            SseLimits events) {
         this.engine = engine;
         this.kept = kept;
         majority = kept == null && (gated || LateMajority.EVERYWHERE) ? new LateMajority.OfNode(engine) : null;
@@ -242,7 +266,7 @@ final class RunningServer implements AutoCloseable {
                 CallMetrics.NONE,
                 new RequestIds(),
                 List.of(
-                        loop -> new SseRoutes(loop, EVENTS, SseMetrics.NONE),
+                        loop -> new SseRoutes(loop, events, SseMetrics.NONE),
                         loop -> new McpRoutes(
                                 loop,
                                 "1.2.3",
@@ -250,8 +274,13 @@ final class RunningServer implements AutoCloseable {
                                 (_, _, _, _) -> {},
                                 waits),
                         loop -> new WebSockets(loop, webSockets, buffers, WebSocketMetrics.NONE)),
-                Math.max(EVENTS.stallMillis(), webSockets.stallMillis()));
+                Math.max(events.stallMillis(), webSockets.stallMillis()));
         edge = join(HttpEdge.start(vertx, setup));
+    }
+
+    static HttpLimits timeouts(long headerMillis, long bodyMillis) {
+        return new HttpLimits(
+                1 << 20, 8L << 20, 64, 16 << 10, 64 << 10, headerMillis, bodyMillis, NEVER_MILLIS, 32 << 10);
     }
 
     static LogWiring logs(Node node) {
@@ -360,16 +389,10 @@ final class RunningServer implements AutoCloseable {
                 request(line, body, "content-type", "application/json").build(), handler);
     }
 
-    /** Asks until so many requests wait for queues or rooms; the test's timeout bounds it. */
+    /** Asks until so many requests wait for queues or rooms. */
     void awaitWaiters(int count) {
-        int waiting = -1;
-        while (waiting != count) {
-            waiting = 0;
-            for (int shard = 0; shard < Slots.SHARDS; shard++) {
-                waiting += node.waiters().count(shard);
-            }
-            Thread.onSpinWait();
-        }
+        Eventually.until(() ->
+                IntStream.range(0, Slots.SHARDS).map(node.waiters()::count).sum() == count);
     }
 
     /** The status and the body, with what varies from run to run blotted out. */

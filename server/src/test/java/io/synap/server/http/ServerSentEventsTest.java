@@ -2,11 +2,15 @@ package io.synap.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.Attempts;
 import io.synap.server.Eventually;
+import io.synap.server.sse.SseLimits;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,6 +25,16 @@ final class ServerSentEventsTest {
     @BeforeEach
     void start() {
         server = new RunningServer();
+    }
+
+    /** It takes hundreds of messages to fill the socket buffers, so they are sent in bursts. */
+    private void publishUntilNobodyListens(String payload) {
+        Eventually.untilAskingRarely(() -> IntStream.range(0, 50).anyMatch(_ -> publish(payload) == 0));
+    }
+
+    private void restartWith(long stallMillis, long pingMillis) {
+        server.close();
+        server = new RunningServer(new SseLimits(RunningServer.EVENTS.outputBytesMax(), stallMillis, pingMillis));
     }
 
     @AfterEach
@@ -69,23 +83,47 @@ final class ServerSentEventsTest {
 
     @Test
     void anIdleStreamStaysAndIsShownAmongTheConnections() throws IOException {
+        restartWith(RunningServer.NEVER_MILLIS, 1);
         try (EventReader events = EventReader.open(server, LIVE)) {
             events.next();
             assertThat(events.next()).isEqualTo(": ping");
             assertThat(server.ask("GET /clients", "")).contains("'events':'/api/v1/pubsub/live'");
             publish("x");
-            assertThat(events.next()).contains("\"payload\":\"x\"");
+            String event;
+            do {
+                event = events.next();
+            } while (": ping".equals(event));
+            assertThat(event).contains("\"payload\":\"x\"");
         }
         Eventually.until(() -> server.pubSub.subscriptions() == 0);
     }
 
     @Test
+    void aStreamOutlivesTheTimeoutsOfRequests() {
+        server.close();
+        server = new RunningServer(RunningServer.timeouts(300, 300));
+        Attempts.untilOnePasses(_ -> {
+            try (EventReader events = EventReader.open(server, LIVE)) {
+                events.next();
+                try (Socket later = server.connect()) {
+                    assertThat(later.getInputStream().read())
+                            .as("the timeout has passed")
+                            .isEqualTo(-1);
+                }
+                publish("x");
+                assertThat(events.next()).contains("\"payload\":\"x\"");
+            }
+        });
+    }
+
+    @Test
     void aClientThatTakesNothingIsLetGo() throws IOException {
+        restartWith(2_000, RunningServer.NEVER_MILLIS);
         String large = "x".repeat(16_000);
         try (EventReader events = EventReader.open(server, LIVE + "&policy=drop-oldest")) {
             events.next();
             // The system takes some megabytes for the client before it counts as one that takes nothing.
-            Eventually.until(() -> publish(large) == 0);
+            publishUntilNobodyListens(large);
             assertThat(server.pubSub.slowConsumers()).isPositive();
         }
     }
@@ -95,7 +133,7 @@ final class ServerSentEventsTest {
         String large = "x".repeat(16_000);
         try (EventReader events = EventReader.open(server, LIVE)) {
             events.next();
-            Eventually.until(() -> publish(large) == 0);
+            publishUntilNobodyListens(large);
             String last = "";
             for (String each = events.next(); !each.isEmpty(); each = events.next()) {
                 last = each;

@@ -62,7 +62,9 @@ class StreamedBodyTest {
     void aBodyMayBeLargerThanTheLimitOfOthers() {
         try (RunningServer small = new RunningServer()) {
             int lines = 2 * RunningServer.LIMITS.bodyBytesMax() / LINE.length();
-            small.ask("POST /api/v1/projects", "{'id':'a'}");
+            // The timeout applies to this request too.
+            Eventually.until(
+                    () -> small.ask("POST /api/v1/projects", "{'id':'a'}").startsWith("201"));
 
             JsonNode file = JsonInput.read(small.send("POST /api/v1/projects/a/files", LINE.repeat(lines))
                     .body());
@@ -80,7 +82,9 @@ class StreamedBodyTest {
         HttpLimits hasty =
                 new HttpLimits(usual.bodyBytesMax(), 1 << 20, 64, 16 << 10, 16 << 10, 10_000, 200, 30_000, 0);
         try (RunningServer small = new RunningServer(hasty)) {
-            small.ask("POST /api/v1/projects", "{'id':'a'}");
+            // The timeout applies to this request too.
+            Eventually.until(
+                    () -> small.ask("POST /api/v1/projects", "{'id':'a'}").startsWith("201"));
 
             assertThat(small.exchange(head("a", length(2)) + LINE))
                     .startsWith("HTTP/1.1 408")

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Commands over a WebSocket: answered as by POST, in order, within bounds. */
@@ -201,20 +202,39 @@ final class WebSocketCommandsTest {
     }
 
     @Test
-    void aSilentClientIsPingedAndThenClosed() throws IOException {
-        WebSocketSettings hasty =
-                new WebSocketSettings(true, 1 << 20, 8L << 20, 64L << 20, 100, 64, 1_000, 2_500, 120_000, false);
-        try (RunningServer server = new RunningServer(hasty);
-                SocketClient silent = SocketClient.open(server, "/ws");
-                SocketClient alive = SocketClient.open(server, "/ws")) {
-            for (int i = 0; i < 4; i++) {
+    void aSilentClientIsPingedAndClosed() throws IOException {
+        try (RunningServer pinging = withKeepAlive(1, 0);
+                RunningServer closing = withKeepAlive(0, 1);
+                SocketClient pinged = SocketClient.open(pinging, "/ws");
+                SocketClient closed = SocketClient.open(closing, "/ws")) {
+            assertThat(pinged.readFrame().opcode()).isEqualTo(SocketClient.PING);
+            assertThat(closed.readClose()).isEqualTo(4408);
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    @Timeout(60)
+    void onlyAClientThatAnswersPingsOutlastsTheIdleTimeout() throws IOException {
+        try (RunningServer server = withKeepAlive(1, 5_000);
+                SocketClient alive = SocketClient.open(server, "/ws");
+                SocketClient silent = SocketClient.open(server, "/ws")) {
+            SocketClient.Frame frame = silent.readFrame();
+            assertThat(frame.opcode()).isEqualTo(SocketClient.PING);
+            while (frame.opcode() == SocketClient.PING) {
                 alive.send(FIN | PONG, alive.readFrame().payload());
+                frame = silent.readFrame();
             }
-            assertThat(silent.readFrame().opcode()).isEqualTo(SocketClient.PING);
-            assertThat(silent.readClose()).isEqualTo(4408);
+            assertThat(frame.closeCode()).isEqualTo(4408);
+            assertThat(alive.readFrame().opcode()).isEqualTo(SocketClient.PING);
             alive.send(FIN | TEXT, "{}".getBytes(StandardCharsets.UTF_8));
             assertThat(alive.readText()).contains("INVALID_ARGUMENT");
         }
+    }
+
+    private static RunningServer withKeepAlive(long pingMillis, long idleMillis) {
+        return new RunningServer(new WebSocketSettings(
+                true, 1 << 20, 8L << 20, 64L << 20, 100, 64, pingMillis, idleMillis, 120_000, false));
     }
 
     @Test

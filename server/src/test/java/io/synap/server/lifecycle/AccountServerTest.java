@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.server.Eventually;
-import io.synap.server.config.SynapConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -55,15 +54,8 @@ final class AccountServerTest {
     @BeforeEach
     void start() throws IOException {
         Path key = Files.writeString(folder.resolve("admin.key"), ADMIN_KEY + "\n");
-        server = TestServer.start(SynapConfig.load(
-                null,
-                Map.of(),
-                List.of(
-                        "http.port=0",
-                        "resp.port=0",
-                        "persistence.dir=" + folder.resolve("data"),
-                        "persistence.fsync=always",
-                        "auth.admin_key_file=" + key)));
+        server = TestServer.start(
+                "persistence.dir=" + folder.resolve("data"), "persistence.fsync=always", "auth.admin_key_file=" + key);
     }
 
     @AfterEach
@@ -210,8 +202,8 @@ final class AccountServerTest {
 
     @Test
     void sortAndIncrementsShowOnlyWhatTheClientMayRead() {
-        try (Jedis admin = new Jedis("127.0.0.1", server.respPort());
-                Jedis ann = new Jedis("127.0.0.1", server.respPort())) {
+        try (Jedis admin = new Jedis("127.0.0.1", server.respPort(), 60_000);
+                Jedis ann = new Jedis("127.0.0.1", server.respPort(), 60_000)) {
             admin.auth(ADMIN_KEY);
             admin.aclSetUser("ann", "on", ">correct horse", "~a:*", "%W~w:*", "+@read", "+@write");
             admin.mset("a:1", "open", "b:1", "2");
@@ -240,7 +232,7 @@ final class AccountServerTest {
 
     @Test
     void redisClientsManageUsers() {
-        try (Jedis admin = new Jedis("127.0.0.1", server.respPort())) {
+        try (Jedis admin = new Jedis("127.0.0.1", server.respPort(), 60_000)) {
             assertThatThrownBy(admin::aclWhoAmI).isInstanceOf(JedisDataException.class);
             admin.auth(ADMIN_KEY);
             assertThat(admin.aclSetUser("ann", "on", ">correct horse", "~a:*", "+@read"))
@@ -249,7 +241,7 @@ final class AccountServerTest {
             assertThat(admin.aclGetUser("ann").getKeys()).isEqualTo("~a:*");
             assertThat(admin.aclGetUser("ann").getFlags()).containsExactly("on");
             assertThat(admin.aclUsers()).containsExactly("ann");
-            try (Jedis ann = new Jedis("127.0.0.1", server.respPort())) {
+            try (Jedis ann = new Jedis("127.0.0.1", server.respPort(), 60_000)) {
                 ann.auth("ann", "correct horse");
                 assertThat(ann.aclWhoAmI()).isEqualTo("ann");
                 assertThat(ann.get("a:1")).isNull();
@@ -292,7 +284,7 @@ final class AccountServerTest {
                 .doesNotContain("synap-audit");
         String write = "{'command':'stream.publish','payload':{'room':'synap-audit','event':'e','data':1}}";
         assertThat(ask("POST", "/api/v1/command", ADMIN, write).toString()).contains("only the server writes");
-        try (Jedis admin = new Jedis("127.0.0.1", server.respPort())) {
+        try (Jedis admin = new Jedis("127.0.0.1", server.respPort(), 60_000)) {
             admin.auth(ADMIN_KEY);
             assertThatThrownBy(() -> admin.xadd("synap-audit", StreamEntryID.NEW_ENTRY, Map.of("a", "b")))
                     .hasMessageContaining("only the server writes");
@@ -349,7 +341,7 @@ final class AccountServerTest {
     /** Verifying one password takes tens of milliseconds. */
     @Test
     void aThousandLoginsAtOnceDoNotHoldUpOthers() throws Exception {
-        String address = "http://" + server.describe().replaceFirst(".*http=(\\S+).*", "$1");
+        String address = "http://" + TestServer.httpAddress(server);
         HttpRequest login = HttpRequest.newBuilder(URI.create(address + "/auth/me"))
                 .header(
                         "authorization",
@@ -360,7 +352,7 @@ final class AccountServerTest {
                 .limit(1_000)
                 .toList();
         HttpRequest health = HttpRequest.newBuilder(URI.create(address + "/health"))
-                .timeout(Duration.ofSeconds(5))
+                .timeout(Duration.ofSeconds(15))
                 .build();
         for (int i = 0; i < 20; i++) {
             assertThat(http.send(health, BodyHandlers.discarding()).statusCode())

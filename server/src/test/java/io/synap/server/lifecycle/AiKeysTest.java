@@ -148,7 +148,7 @@ class AiKeysTest {
     }
 
     private void use(SynapServer server, HttpClient client) throws IOException {
-        String address = "http://" + server.describe().replaceFirst(".*http=(\\S+).*", "$1");
+        String address = "http://" + TestServer.httpAddress(server);
         UnaryOperator<String> ask = line -> {
             String[] parts = (line + " ").split(" ", 3);
             HttpRequest request = HttpRequest.newBuilder(URI.create(address + parts[1]))

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterTimeTest {
     private static final int MEMBERS = 3;
     private static final Duration APART = Duration.ofMinutes(7);
-    private static final long LIFE_MILLIS = 10_000;
+    private static final long LIFE_MILLIS = 30_000;
 
     @TempDir
     Path folder;

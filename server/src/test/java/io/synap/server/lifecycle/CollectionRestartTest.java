@@ -35,7 +35,7 @@ class CollectionRestartTest {
         // The second start reads the log, and the third a snapshot.
         for (int start = 1; start <= 3; start++) {
             SynapServer server = TestServer.start(config);
-            int port = Integer.parseInt(server.describe().replaceFirst(".*http=\\S+:(\\d+).*", "$1"));
+            int port = TestServer.httpPort(server);
             try (SessionSpeaker speaker = SessionSpeaker.byProtobuf(port, new SessionId(1, 1));
                     SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
                 assertThat(speaker.ask(1, 1, TRANSACTION)).contains("[{'length':2,'key':'l'},{'value':1,");

@@ -50,7 +50,7 @@ class CompletionTest {
 
     private HttpResponse<String> send(String line, String json, String... headers) throws Exception {
         int space = line.indexOf(' ');
-        String port = server.describe().replaceFirst(".*http=127.0.0.1:(\\d+).*", "$1");
+        int port = TestServer.httpPort(server);
         HttpRequest.Builder request = HttpRequest.newBuilder(
                         URI.create("http://127.0.0.1:" + port + line.substring(space + 1)))
                 .method(

@@ -3,7 +3,6 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.server.config.SynapConfig;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,8 +14,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.regex.Matcher;
@@ -36,11 +33,8 @@ class DisconnectTest {
 
     @BeforeEach
     void start(@TempDir Path data) throws Exception {
-        server = TestServer.start(
-                SynapConfig.load(null, Map.of(), List.of("persistence.dir=" + data, "http.port=0", "resp.port=0")));
-        Matcher found = Pattern.compile("http=(\\S+)").matcher(server.describe());
-        assertThat(found.find()).isTrue();
-        address = found.group(1) + "/api/v1";
+        server = TestServer.start("persistence.dir=" + data);
+        address = TestServer.httpAddress(server) + "/api/v1";
     }
 
     @AfterEach

@@ -5,13 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.server.Eventually;
 import io.synap.server.account.NodeAccounts;
-import io.synap.server.config.SynapConfig;
 import io.synap.server.node.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,8 +21,7 @@ class FeatureLevelTest {
     Path folder;
 
     private SynapServer start() throws IOException {
-        return TestServer.start(
-                SynapConfig.load(null, Map.of(), List.of("persistence.dir=" + folder, "http.port=0", "resp.port=0")));
+        return TestServer.start("persistence.dir=" + folder);
     }
 
     private void assertRefused() {
@@ -37,7 +33,7 @@ class FeatureLevelTest {
         SynapServer server = start();
         FeatureLevel level = server.storage().node().featureLevel();
         assertThat(level.get()).isEqualTo(1);
-        try (Jedis client = new Jedis("127.0.0.1", server.respPort())) {
+        try (Jedis client = new Jedis("127.0.0.1", server.respPort(), 60_000)) {
             client.sadd("s", "a");
         }
         Eventually.until(() -> level.allows(2));

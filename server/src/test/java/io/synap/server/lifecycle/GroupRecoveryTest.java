@@ -9,11 +9,15 @@ import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.TopicOperation.PartitionOffset;
 import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.protocol.operation.TopicOperation.Strategy;
+import io.synap.replication.clock.KeptTime;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.process.RespClient;
 import io.synap.server.topic.TopicCommands;
 import io.synap.server.topic.TopicLimits;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -24,7 +28,7 @@ class GroupRecoveryTest {
     private static final Bytes TOPIC = Bytes.utf8("orders");
     private static final Bytes GROUP = Bytes.utf8("billing");
     private static final Bytes MEMBER = Bytes.utf8("m1");
-    private static final long SESSION_MILLIS = 2_000;
+    private static final long SESSION_MILLIS = 60_000;
 
     @TempDir
     Path folder;
@@ -55,13 +59,11 @@ class GroupRecoveryTest {
         } finally {
             server.close();
         }
-        // The node is away for longer than the session.
-        long over = before.members().getFirst().sessionDeadline();
-        while (System.currentTimeMillis() <= over) {
-            Thread.onSpinWait();
-        }
-        long started = System.currentTimeMillis();
-        SynapServer again = SynapServer.start(config());
+        // The node is away for longer than the session. Without this file it goes by the wall clock, as after a reboot.
+        Files.deleteIfExists(folder.resolve("data").resolve(KeptTime.NAME));
+        Clock later = Clock.offset(Clock.systemUTC(), Duration.ofMillis(2 * SESSION_MILLIS));
+        long started = later.millis();
+        SynapServer again = SynapServer.start(config(), later);
         try {
             TopicCommands commands = commands(again);
             GroupState after = commands.groups().get(GROUP);

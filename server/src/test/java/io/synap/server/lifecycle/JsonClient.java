@@ -30,7 +30,7 @@ final class JsonClient implements AutoCloseable {
     /** @param key empty for no login */
     JsonNode ask(SynapServer server, String key, String request) throws Exception {
         String[] parts = request.split(" ", 3);
-        String port = server.describe().replaceFirst(".*http=127.0.0.1:(\\d+).*", "$1");
+        int port = TestServer.httpPort(server);
         HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + parts[1]));
         if (!key.isEmpty()) {
             builder.header("Authorization", "Bearer " + key);

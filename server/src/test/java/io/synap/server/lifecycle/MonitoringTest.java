@@ -9,7 +9,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.synap.server.Eventually;
 import io.synap.server.Ports;
-import io.synap.server.config.SynapConfig;
 import io.synap.server.logs.FakeProvider;
 import io.synap.server.tls.TestAuthority;
 import java.io.IOException;
@@ -26,7 +25,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -90,20 +88,14 @@ class MonitoringTest {
     static void useServer() throws Exception {
         TestAuthority authority = new TestAuthority(Files.createDirectory(folder.resolve("tls")));
         authority.issue("server", Duration.ofDays(30));
-        server = TestServer.start(SynapConfig.load(
-                null,
-                Map.of(),
-                List.of(
-                        "http.port=0",
-                        "resp.port=0",
-                        "persistence.dir=" + folder.resolve("data"),
-                        "replication.port=0",
-                        "limits.queues_max=1",
-                        FakeProvider.setting("m"),
-                        "logs.ai.default_providers=[openai]",
-                        "tls.resp=true",
-                        "tls.certificate=" + authority.file("server.crt"),
-                        "tls.key=" + authority.file("server.key"))));
+        server = TestServer.start(
+                "persistence.dir=" + folder.resolve("data"),
+                "limits.queues_max=1",
+                FakeProvider.setting("m"),
+                "logs.ai.default_providers=[openai]",
+                "tls.resp=true",
+                "tls.certificate=" + authority.file("server.crt"),
+                "tls.key=" + authority.file("server.key"));
         client = new JsonClient();
         for (String use : USES) {
             assertThat(client.ask(server, use).path("http_status").asInt())
@@ -115,7 +107,7 @@ class MonitoringTest {
         port = Ports.free();
         member = new ProgramServer(
                 folder.resolve("member"), "cluster.enabled=true", "cluster.nodes=[n1@127.0.0.1:" + port + "]");
-        String address = server.describe().replaceFirst(".*http=(\\S+).*", "$1");
+        String address = TestServer.httpAddress(server);
         HTTP.newWebSocketBuilder()
                 .buildAsync(URI.create("ws://" + address + "/ws"), new WebSocket.Listener() {})
                 .get()
@@ -300,7 +292,7 @@ class MonitoringTest {
     @Tag("nightly")
     void prometheusScrapesTheServerAndAnswersEveryQuery() throws Exception {
         assumeInstalled("prometheus");
-        String target = server.describe().replaceFirst(".*http=(\\S+).*", "$1");
+        String target = TestServer.httpAddress(server);
         Path config = Files.writeString(
                 folder.resolve("prometheus.yml"),
                 Files.readString(GRAFANA.resolve("prometheus/prometheus.yml"))

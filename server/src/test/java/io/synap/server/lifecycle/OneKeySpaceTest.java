@@ -7,7 +7,6 @@ import io.synap.engine.Shard;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.Slots;
 import io.synap.server.Eventually;
-import io.synap.server.config.SynapConfig;
 import io.synap.server.node.MemoryBudget;
 import io.synap.server.process.RespClient;
 import io.synap.server.resp.RandomKeys;
@@ -15,7 +14,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -34,10 +32,7 @@ class OneKeySpaceTest {
 
     @BeforeAll
     static void start() throws IOException {
-        server = TestServer.start(SynapConfig.load(
-                null,
-                Map.of(),
-                List.of("persistence.dir=" + folder, "persistence.segment_bytes=4mb", "http.port=0", "resp.port=0")));
+        server = TestServer.start("persistence.dir=" + folder, "persistence.segment_bytes=4mb");
         redis = new RespClient(server.respPort());
     }
 

@@ -108,7 +108,7 @@ class PerformanceTest {
     @Test
     void overloadIsAFaultOnEveryProtocol() throws Exception {
         server = SynapServer.start(config("pubsub.subscriptions_max=1", "persistence.enabled=false"));
-        int port = Integer.parseInt(server.describe().replaceFirst(".*http=127.0.0.1:(\\d+).*", "$1"));
+        int port = TestServer.httpPort(server);
         try (HttpClient http = HttpClient.newHttpClient();
                 JsonSocket socket = new JsonSocket(http, port, "/ws", null);
                 RespClient resp = new RespClient(server.respPort())) {

@@ -3,10 +3,10 @@ package io.synap.server.lifecycle;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.synap.server.Eventually;
+import io.synap.server.Ports;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,9 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** A server that starts again within the process when it asks for that, as the program does. Thread-safe. */
 public final class ProgramServer implements AutoCloseable {
     private final JsonClient client = new JsonClient();
-    private final Thread runner;
-    private volatile SynapServer server;
-    private volatile boolean closed;
+    private final RestartingServer restarting;
 
     /** Starts the first server; it starts the others again. */
     @FunctionalInterface
@@ -31,37 +29,19 @@ public final class ProgramServer implements AutoCloseable {
     }
 
     ProgramServer(Start first, Path data, String... settings) throws IOException {
-        List<String> all = new ArrayList<>(List.of("http.port=0", "resp.port=0", "replication.port=0"));
+        List<String> all = new ArrayList<>(
+                List.of("http.port=" + Ports.free(), "resp.port=" + Ports.free(), "replication.port=" + Ports.free()));
         all.add("persistence.dir=" + data);
         all.add("replication.name=" + data.getFileName());
         all.addAll(List.of(settings));
-        this.server = first.start(SynapConfig.load(null, Map.of(), all));
-        this.runner = Thread.ofPlatform().name("program " + data.getFileName()).start(this::run);
-    }
-
-    private void run() {
-        try {
-            server.awaitEnd();
-            while (!closed && server.wantsRestart() && server.close()) {
-                server = server.startAgain();
-                if (closed) {
-                    // The earlier one was closed instead.
-                    server.close();
-                }
-                server.awaitEnd();
-            }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        } catch (InterruptedException ended) {
-            Thread.currentThread().interrupt();
-        }
+        restarting = new RestartingServer(first.start(SynapConfig.load(null, Map.of(), all)));
     }
 
     /** Sends a request as {@link JsonClient} does; the answer is missing while the server restarts. */
     JsonNode ask(String request) {
         try {
-            return client.ask(server, request);
-        } catch (IOException restarting) {
+            return client.ask(server(), request);
+        } catch (IOException down) {
             return MissingNode.getInstance();
         } catch (Exception failed) {
             throw new IllegalStateException(request, failed);
@@ -71,23 +51,27 @@ public final class ProgramServer implements AutoCloseable {
     /** Sends a command over the Redis protocol; the reply is null while the server restarts. */
     @Nullable
     Object redis(String... command) {
-        try (RespClient connection = new RespClient(server.respPort())) {
+        try (RespClient connection = new RespClient(server().respPort())) {
             return connection.call(command);
-        } catch (IOException restarting) {
+        } catch (IOException down) {
             return null;
         }
     }
 
     SynapServer server() {
-        return server;
+        return restarting.current();
     }
 
     public int respPort() {
-        return server.respPort();
+        return server().respPort();
+    }
+
+    public int httpPort() {
+        return Integer.parseInt(httpAddress().replaceFirst(".*:", ""));
     }
 
     public String httpAddress() {
-        return server.describe().replaceFirst(".*http=(\\S+).*", "$1");
+        return TestServer.httpAddress(server());
     }
 
     /** The address for replicas. */
@@ -108,14 +92,7 @@ public final class ProgramServer implements AutoCloseable {
 
     @Override
     public void close() {
-        closed = true;
-        server.close();
-        try {
-            runner.join();
-        } catch (InterruptedException hurried) {
-            Thread.currentThread().interrupt();
-        }
-        server.close();
+        restarting.close();
         client.close();
     }
 }

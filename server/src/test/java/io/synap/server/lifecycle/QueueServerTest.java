@@ -19,8 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -33,7 +31,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Queues of a whole server: the same refusals on every transport, figures, and what a restart keeps. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class QueueServerTest {
-    private static final Pattern HTTP_PORT = Pattern.compile("http=127\\.0\\.0\\.1:(\\d+)");
 
     @TempDir
     Path folder;
@@ -47,9 +44,8 @@ class QueueServerTest {
 
     private static HttpResponse<String> http(SynapServer server, String method, String path, String json)
             throws IOException, InterruptedException {
-        Matcher port = HTTP_PORT.matcher(server.describe());
-        assertThat(port.find()).isTrue();
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port.group(1) + path))
+        HttpRequest.Builder request = HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + TestServer.httpPort(server) + path))
                 .method(method, json.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(quoted(json)));
         if (!json.isEmpty()) {
             request.header("content-type", "application/json");

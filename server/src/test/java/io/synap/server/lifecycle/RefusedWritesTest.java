@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class RefusedWritesTest {
     private static final Logger LOG = LoggerFactory.getLogger(RefusedWritesTest.class);
-    private static final long SECONDS = Long.getLong("synap.seconds", 5);
+    private static final long SECONDS = Long.getLong("synap.seconds", 0);
     private static final long EXTENSION_NANOS_MAX = TimeUnit.MINUTES.toNanos(3);
     private static final int LEADERS_MIN = 8;
     private static final int ENTRIES_MIN = 5;

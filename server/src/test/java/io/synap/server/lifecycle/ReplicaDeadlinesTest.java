@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +20,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deadlines and timestamps read the same on a primary and on its replica. */
 @Timeout(120)
-@Tag("ci")
 class ReplicaDeadlinesTest {
     private static final String SMALL_FILES = "persistence.segment_bytes=4mb";
     private static final long HOUR = 3_600_000;

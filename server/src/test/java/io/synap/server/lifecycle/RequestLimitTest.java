@@ -30,7 +30,7 @@ final class RequestLimitTest {
     }
 
     private static HttpResponse<String> get(SynapServer server, String path) throws Exception {
-        String port = server.describe().replaceFirst(".*http=127.0.0.1:(\\d+).*", "$1");
+        int port = TestServer.httpPort(server);
         try (HttpClient http = HttpClient.newHttpClient()) {
             return http.send(
                     HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))

@@ -14,13 +14,10 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** What clients of the Redis protocol do is what the metrics say. */
 class RespMetricsTest {
-    private static final Pattern HTTP_PORT = Pattern.compile("http=127\\.0\\.0\\.1:(\\d+)");
 
     @Test
     void commandsOutcomesAndConnectionsAreCounted() throws Exception {
@@ -115,9 +112,7 @@ class RespMetricsTest {
     }
 
     private static String scrape(SynapServer server) throws Exception {
-        Matcher port = HTTP_PORT.matcher(server.describe());
-        assertThat(port.find()).isTrue();
-        URI page = URI.create("http://127.0.0.1:" + port.group(1) + "/metrics");
+        URI page = URI.create("http://127.0.0.1:" + TestServer.httpPort(server) + "/metrics");
         try (HttpClient http = HttpClient.newHttpClient()) {
             return http.send(HttpRequest.newBuilder(page).build(), BodyHandlers.ofString())
                     .body();

@@ -2,7 +2,6 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.config.SynapConfig;
 import io.synap.server.process.RespClient;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -10,8 +9,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -25,8 +22,7 @@ class SettingRoutesTest {
 
     @BeforeAll
     static void start(@TempDir Path data) throws Exception {
-        server = TestServer.start(
-                SynapConfig.load(null, Map.of(), List.of("persistence.dir=" + data, "http.port=0", "resp.port=0")));
+        server = TestServer.start("persistence.dir=" + data);
     }
 
     @AfterAll
@@ -60,7 +56,7 @@ class SettingRoutesTest {
 
     /** The status and the body, with single quotes. */
     private static String send(String method, String path, String body) throws Exception {
-        URI uri = URI.create("http://" + server.describe().replaceFirst(".*http=(\\S+).*", "$1") + "/api/v1" + path);
+        URI uri = URI.create("http://" + TestServer.httpAddress(server) + "/api/v1" + path);
         try (HttpClient http = HttpClient.newHttpClient()) {
             var answer = http.send(
                     HttpRequest.newBuilder(uri)

@@ -82,9 +82,7 @@ class ShownTimesTest {
     void whatHttpShowsIsByTheWallClock(long ahead) throws Exception {
         SynapServer server = start(ahead);
         try (HttpClient http = HttpClient.newHttpClient()) {
-            Matcher address = Pattern.compile("http=(\\S+)").matcher(server.describe());
-            assertThat(address.find()).isTrue();
-            String base = "http://" + address.group(1) + "/api/v1/";
+            String base = "http://" + TestServer.httpAddress(server) + "/api/v1/";
             String before = Long.toString(System.currentTimeMillis() - 60_000);
             send(http, "PUT", base + "kv/k", "{'value':'x','ttl':600}");
             send(http, "PUT", base + "queues/jobs", "{}");
@@ -146,8 +144,7 @@ class ShownTimesTest {
     private SynapServer start(long ahead) throws IOException {
         Path data = Files.createDirectories(folder.resolve("data"));
         new KeptTime("", 0, ahead).write(new DiskFiles(), data);
-        return TestServer.start(
-                SynapConfig.load(null, Map.of(), List.of("persistence.dir=" + data, "http.port=0", "resp.port=0")));
+        return TestServer.start("persistence.dir=" + data);
     }
 
     private static void assertShown(String json) {

@@ -17,8 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,7 +24,6 @@ import org.junit.jupiter.api.Timeout;
 /** What is done with rooms, topics and groups over every protocol is what the metrics say, under few names. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class StreamMetricsTest {
-    private static final Pattern HTTP_PORT = Pattern.compile("http=127\\.0\\.0\\.1:(\\d+)");
 
     private SynapServer server = start();
 
@@ -55,9 +52,8 @@ class StreamMetricsTest {
     }
 
     private String http(String method, String path, String json) throws Exception {
-        Matcher port = HTTP_PORT.matcher(server.describe());
-        assertThat(port.find()).isTrue();
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port.group(1) + path))
+        HttpRequest.Builder request = HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + TestServer.httpPort(server) + path))
                 .header("content-type", "application/json")
                 .method(
                         method,

@@ -14,6 +14,7 @@ import io.synap.server.node.Role;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,8 +26,24 @@ import java.util.function.IntSupplier;
 public final class TestServer {
     private TestServer() {}
 
+    /** Starts a server on free ports, with settings such as {@code persistence.enabled=false}. */
+    public static SynapServer start(String... settings) throws IOException {
+        List<String> all = new ArrayList<>(List.of("http.port=0", "resp.port=0", "replication.port=0"));
+        all.addAll(List.of(settings));
+        return start(SynapConfig.load(null, Map.of(), all));
+    }
+
     public static SynapServer start(SynapConfig config) throws IOException {
         return start(config, Clock.systemUTC());
+    }
+
+    /** As HOST:PORT. */
+    public static String httpAddress(SynapServer server) {
+        return server.describe().replaceFirst(".*http=(\\S+).*", "$1");
+    }
+
+    public static int httpPort(SynapServer server) {
+        return Integer.parseInt(httpAddress(server).replaceFirst(".*:", ""));
     }
 
     public static Node node(SynapServer server) {

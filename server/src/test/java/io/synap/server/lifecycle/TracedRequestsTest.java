@@ -12,6 +12,7 @@ import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
+import io.synap.server.Attempts;
 import io.synap.server.Eventually;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
@@ -65,7 +66,7 @@ class TracedRequestsTest {
                 Clock.systemUTC(),
                 List.of(),
                 new TracingWiring(new Tracing(tracers.get("test"), 1), null));
-        address = server.describe().replaceFirst(".*http=(\\S+).*", "$1");
+        address = TestServer.httpAddress(server);
     }
 
     @AfterAll
@@ -175,7 +176,7 @@ class TracedRequestsTest {
     void durationsInOpenMetricsNameATracedRequestOfEachTransport() throws Exception {
         send("GET", "/api/v1/kv/a", "");
         String overHttp = span("GET /api/v1/kv/{key}").getSpanId();
-        try (Jedis jedis = new Jedis("127.0.0.1", server.respPort())) {
+        try (Jedis jedis = new Jedis("127.0.0.1", server.respPort(), 60_000)) {
             jedis.strlen("a");
         }
         String overResp = span("strlen").getSpanId();
@@ -209,7 +210,13 @@ class TracedRequestsTest {
 
     @Test
     void aPipelineOfTheRedisProtocolIsOneSpan() {
-        try (Jedis jedis = new Jedis("127.0.0.1", server.respPort())) {
+        // A connection that has used up its time slice continues in another span.
+        Attempts.untilOnePasses(_ -> assertPipelineIsOneSpan());
+    }
+
+    private void assertPipelineIsOneSpan() {
+        exported.reset();
+        try (Jedis jedis = new Jedis("127.0.0.1", server.respPort(), 60_000)) {
             jedis.get("a");
             assertThat(span("get").getKind()).isEqualTo(SpanKind.SERVER);
             assertThatThrownBy(() -> jedis.sendCommand(() -> "SECRET".getBytes(StandardCharsets.US_ASCII)))

@@ -2,7 +2,6 @@ package io.synap.server.limit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.node.RequestMemory;
@@ -15,7 +14,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.WebSocket;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterAll;
@@ -34,9 +32,8 @@ final class HeapLimitTest {
 
     @BeforeAll
     static void start() throws IOException {
-        server = TestServer.start(
-                SynapConfig.load(null, Map.of(), List.of("http.port=0", "resp.port=0", "persistence.enabled=false")));
-        address = server.describe().replaceFirst(".*http=(127.0.0.1:\\d+).*", "$1");
+        server = TestServer.start("persistence.enabled=false");
+        address = TestServer.httpAddress(server);
     }
 
     @AfterAll

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -74,6 +75,7 @@ class OutputsTest {
         collector.awaitText("two");
         Files.writeString(secret, "Bearer second");
         log.info("three");
+        context.stop();
         collector.awaitText("three");
         assertThat(collector.text().lines().toList())
                 .hasSize(3)
@@ -84,15 +86,38 @@ class OutputsTest {
     }
 
     @Test
-    @Timeout(value = 8, unit = TimeUnit.SECONDS)
-    void aBacklogIsSentWithoutAPauseAfterEachBatch() throws IOException {
-        configure("logging.output=http", "logging.url=" + collector.url());
-        // Twelve batches, each of which would wait for a second.
-        for (int i = 0; i < 6_000; i++) {
+    void aBacklogIsSentWithoutAPauseAfterEachBatch() {
+        HttpSender sender = new HttpSender(URI.create(collector.url()), new Authorization(Optional.empty()));
+        CollectorOutput output = new CollectorOutput(sender, new Notices(context, new ListAppender<>()));
+        CompletableFuture<Long> pauseMillis = new CompletableFuture<>();
+        LineOutput pausing = new LineOutput() {
+            @Override
+            public long gatherMillis() {
+                return pauseMillis.join();
+            }
+
+            @Override
+            public int write(List<ILoggingEvent> lines, CountDownLatch stopping) throws InterruptedException {
+                return output.write(lines, stopping);
+            }
+
+            @Override
+            public void close() {
+                output.close();
+            }
+        };
+        LogQueue queue = new LogQueue(context, "queue", pausing, new LineCounts());
+        queue.start();
+        log.addAppender(queue);
+        int lines = 12 * 512;
+        for (int i = 1; i <= lines; i++) {
             log.info("line {}", i);
         }
-        collector.awaitText("line 5999");
-        assertThat(collector.text().lines()).hasSize(6_000);
+
+        // Twelve full batches wait. A single pause would outlast the test.
+        pauseMillis.complete(TimeUnit.HOURS.toMillis(1));
+        collector.awaitText("line " + lines);
+        assertThat(collector.text().lines()).hasSize(lines);
     }
 
     @Test
@@ -187,7 +212,7 @@ class OutputsTest {
         assertThat(counts.dropped()).isEqualTo(details);
         answer.countDown();
         queue.stop();
-        assertThat(counts.written() + counts.dropped()).isEqualTo(lines + 1);
+        Eventually.until(() -> counts.written() + counts.dropped() == lines + 1);
     }
 
     @Test

@@ -1,7 +1,6 @@
 package io.synap.server.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.parse.Level;
@@ -10,7 +9,6 @@ import io.synap.analysis.records.Selection;
 import io.synap.analysis.store.Json;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -26,8 +24,6 @@ import org.junit.jupiter.api.Test;
  * {@code -Dsynap.loghub} names the folder of Loghub.
  */
 class AnomalyAccuracyTest {
-    private static final Path BGL =
-            Path.of(System.getProperty("synap.loghub", "../../shared/data/loghub"), "BGL", "BGL_2k.log");
     private static final long HOUR_MILLIS = 3_600_000;
 
     private record Score(double precision, double recall) {
@@ -53,9 +49,8 @@ class AnomalyAccuracyTest {
 
     @Test
     void findsTheAlertsOfBglBetterThanNewPatternsAlone() throws IOException {
-        assumeTrue(Files.exists(BGL), "the sample logs are absent");
+        List<String> lines = Files.readAllLines(Loghub.folder().resolve("BGL/BGL_2k.log"));
         LogServer server = LogServer.shared();
-        List<String> lines = Files.readAllLines(BGL);
         String project = server.newProject();
         path = "/api/v1/projects/" + project;
         server.post(

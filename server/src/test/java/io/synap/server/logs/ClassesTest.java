@@ -8,12 +8,9 @@ import io.synap.analysis.parse.Received;
 import io.synap.analysis.store.ProjectRooms;
 import java.time.Duration;
 import java.util.List;
-import java.util.Random;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The classes of patterns, with rules and corrections, over HTTP. */
 class ClassesTest {
@@ -196,30 +193,5 @@ class ClassesTest {
         server.store().save(server.store().newProject(project));
 
         assertThat(server.get(base + "/classes/corrections").ok().path("data")).isEmpty();
-    }
-
-    @Test
-    @EnabledIfSystemProperty(named = "synap.logs", matches = "measure")
-    void aHundredThousandPatternsAreListedByCategory() {
-        Random random = new Random(1);
-        Supplier<String> word = () -> new String(random.ints(7, 'g', 'z').toArray(), 0, 7);
-        for (int i = 0; i < 20; i++) {
-            add(
-                    "error",
-                    Stream.generate(() -> word.get() + " " + word.get() + " " + word.get() + " timed out")
-                            .limit(5_000)
-                            .toList());
-        }
-        for (String query :
-                List.of("", "", "category=infrastructure", "category=infrastructure", "category=infrastructure", "")) {
-            long start = System.nanoTime();
-            long total = server.get(base + "/patterns?" + query)
-                    .ok()
-                    .at("/metadata/total")
-                    .asLong();
-            System.out.printf("patterns?%s: %d in %d ms%n", query, total, (System.nanoTime() - start) / 1_000_000);
-            assertThat(total).isGreaterThan(90_000);
-        }
-        var _ = server.delete(base + "?hard=true").ok();
     }
 }

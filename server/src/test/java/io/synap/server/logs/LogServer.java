@@ -10,6 +10,7 @@ import io.synap.client.SynapClient;
 import io.synap.server.Folders;
 import io.synap.server.Ports;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.lifecycle.RestartingServer;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
@@ -45,10 +46,13 @@ public final class LogServer implements AutoCloseable {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-    private final SynapServer server;
-    private final SynapClient client;
+    private final RestartingServer restarting;
     private final Path folder;
     private final int port;
+
+    // Guarded by this.
+    private SynapServer connected;
+    private SynapClient client;
 
     /** An answer over HTTP. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -108,9 +112,10 @@ public final class LogServer implements AutoCloseable {
                 "logs.commands={hello: echo hello, fail: 'false', script: sh " + folder.resolve("script.sh") + "}"));
         all.addAll(sets);
         Path file = Files.writeString(Folders.temporary("logs-config").resolve("config.yml"), "");
-        server = TestServer.start(SynapConfig.load(file, Map.of(), all), clock);
-        port = Integer.parseInt(server.describe().replaceFirst(".*http=127.0.0.1:(\\d+).*", "$1"));
-        client = SynapClient.over(server.transport(), new ClientOptions());
+        connected = TestServer.start(SynapConfig.load(file, Map.of(), all), clock);
+        port = TestServer.httpPort(connected);
+        client = SynapClient.over(connected.transport(), new ClientOptions());
+        restarting = new RestartingServer(connected);
     }
 
     /** The server of all tests in this process. Nobody closes it. */
@@ -132,7 +137,7 @@ public final class LogServer implements AutoCloseable {
         }
     }
 
-    /** The members of a cluster, with their data in this folder. It may have no leader yet. */
+    /** The members of a cluster, with their data in this folder. It may have no leader yet. A leader that steps down may restart. */
     public static List<LogServer> cluster(Path folder, int members, String... sets) throws IOException {
         List<String> nodes = new ArrayList<>();
         for (int i = 0; i < members; i++) {
@@ -144,6 +149,8 @@ public final class LogServer implements AutoCloseable {
                         Stream.of(
                                 "persistence.enabled=true",
                                 "persistence.dir=" + folder.resolve("n" + i),
+                                "http.port=" + Ports.free(),
+                                "replication.port=" + Ports.free(),
                                 "cluster.enabled=true",
                                 "cluster.node=n" + i,
                                 "cluster.nodes=" + nodes)))
@@ -164,24 +171,29 @@ public final class LogServer implements AutoCloseable {
     }
 
     public LogStore store() {
-        return TestServer.logs(server).analysis().store();
+        return TestServer.logs(server()).analysis().store();
     }
 
     public Ai ai() {
-        return TestServer.logs(server).analysis().ai();
+        return TestServer.logs(server()).analysis().ai();
     }
 
     public LogIndex index() {
-        return TestServer.logs(server).analysis().index();
+        return TestServer.logs(server()).analysis().index();
     }
 
     /** A client in this process. */
-    public SynapClient client() {
+    public synchronized SynapClient client() {
+        if (connected.wantsRestart()) {
+            client.close();
+            connected = server();
+            client = SynapClient.over(connected.transport(), new ClientOptions());
+        }
         return client;
     }
 
     public SynapServer server() {
-        return server;
+        return restarting.awaitRunning();
     }
 
     public Path folder() {
@@ -223,11 +235,16 @@ public final class LogServer implements AutoCloseable {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url(path)))
                 .timeout(Duration.ofMinutes(2))
                 .method(method, body);
+        SynapServer target = server();
         try {
             HttpResponse<byte[]> response = HTTP.send(
                     (headers.length == 0 ? request : request.headers(headers)).build(), BodyHandlers.ofByteArray());
             return new Answer(response.statusCode(), response.headers(), response.body());
         } catch (IOException failed) {
+            if (method.equals("GET") && !server().equals(target)) {
+                // A restart has closed the connection.
+                return send(method, path, body, headers);
+            }
             throw new UncheckedIOException(failed);
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
@@ -237,8 +254,8 @@ public final class LogServer implements AutoCloseable {
 
     /** Stops a server that {@link #start} has returned. */
     @Override
-    public void close() {
+    public synchronized void close() {
         client.close();
-        server.close();
+        restarting.close();
     }
 }

@@ -37,9 +37,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** Answers that a handler writes while they are sent. */
 @Timeout(120)
@@ -333,14 +331,11 @@ class StreamedReplyTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "synap.logs", matches = "measure")
-    void speed() throws IOException {
+    @Tag("nightly")
+    void replyOfAGigabyteArrives() throws IOException {
         writes(server, new Endless());
-        long start = System.nanoTime();
         try (Socket socket = send(server, "1.0", "")) {
             long bytes = socket.getInputStream().transferTo(OutputStream.nullOutputStream());
-            LoggerFactory.getLogger(StreamedReplyTest.class)
-                    .warn("a streamed reply: {} MB/s", bytes * 1000 / (System.nanoTime() - start));
             assertThat(bytes).isGreaterThan(999L << 20);
         }
     }

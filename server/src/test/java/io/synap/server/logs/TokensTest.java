@@ -1,7 +1,6 @@
 package io.synap.server.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.synap.analysis.portion.Tokens;
 import java.io.IOException;
@@ -21,8 +20,6 @@ import org.junit.jupiter.api.Test;
 
 /** Compares the estimate with real tokenizers, and prints its ratio to the greater of their counts. */
 class TokensTest {
-    private static final Path LOGHUB = Path.of(System.getProperty("synap.loghub", "../../shared/data/loghub"));
-
     /** Texts of many kinds, each of about so many characters. The same ones at each call. */
     static Map<String, String> texts(int chars) {
         Random random = new Random(1);
@@ -86,9 +83,8 @@ class TokensTest {
 
     @Test
     void estimateOfRealLogsIsNearTheRealCount() throws IOException {
-        assumeTrue(Files.isDirectory(LOGHUB));
         Map<String, String> texts = new LinkedHashMap<>();
-        try (Stream<Path> files = Files.walk(LOGHUB)) {
+        try (Stream<Path> files = Files.walk(Loghub.folder())) {
             for (Path file : files.filter(each -> each.toString().endsWith(".log"))
                     .sorted()
                     .toList()) {

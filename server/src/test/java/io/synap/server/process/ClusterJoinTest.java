@@ -59,19 +59,16 @@ class ClusterJoinTest {
     }
 
     @Test
-    void aSecondServerWithTheNameOfAVoterStops() throws InterruptedException {
+    void aSecondServerWithTheNameOfAVoterOrASpareStops() throws InterruptedException {
         members.start(
-                3,
+                5,
                 "cluster.node=n1",
-                list(members.node(0), members.node(2), members.node(3).replace("n3@", "n1@")));
+                list(members.node(0), members.node(2), members.node(5).replace("n5@", "n1@")));
 
-        assertStops(3);
+        assertStops(5);
         assertThat(members.status(0)).contains(members.node(1).substring("n1@".length()));
         members.awaitVoters();
-    }
 
-    @Test
-    void aSecondServerWithTheNameOfASpareStops() throws InterruptedException {
         members.start(3, "cluster.spare=true");
         members.awaitLog(3, "stands by");
         members.start(

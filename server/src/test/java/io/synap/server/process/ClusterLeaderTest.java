@@ -165,6 +165,7 @@ class ClusterLeaderTest {
     @Test
     void aLeaderWithoutSpaceForItsOwnLogLetsAnotherOneLead() throws Exception {
         assumeThat(new ProcessBuilder("sh", "-c", "unshare -rm true").start().waitFor())
+                .withFailMessage("user namespaces are not allowed")
                 .isZero();
         int full = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
         members.get(full).kill();

@@ -38,7 +38,6 @@ import redis.clients.jedis.exceptions.JedisException;
 
 /** Three servers that agree on every write, while processes are killed and paused, and a disk is lost. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
-@Tag("ci")
 class ClusterTest {
     private static final int WRITERS = 3;
     private static final int CONFIRMED = 100;
@@ -96,6 +95,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void aLeaderThatWasPausedShowsNothingOld() throws Exception {
         int leader = members.write("a", "old");
         try (RespClient waiting = new RespClient(members.get(leader).respPort())) {
@@ -112,6 +112,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void commandsAboutAServerAreAnsweredByTheMemberThatTheyName() {
         int other = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
         TypedCommands synap = new TypedCommands(members.get(other).httpPort());
@@ -120,6 +121,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void anyMemberAnswersAnAssistant() {
         int port = members.get((members.write("a", "1") + 1) % ClusterProcesses.COUNT)
                 .httpPort();
@@ -131,6 +133,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void anyMemberTakesAnyRequest() throws Exception {
         int leader = members.write("a", "1");
         int first = (leader + 1) % ClusterProcesses.COUNT;
@@ -193,6 +196,7 @@ class ClusterTest {
     }
 
     @ParameterizedTest
+    @Tag("ci")
     @ValueSource(booleans = {true, false})
     void anUploadThatBreaksOffStoresNothing(boolean reset) throws IOException {
         int leader = members.write("a", "old");
@@ -212,6 +216,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void anAnswerThatBreaksOffDoesNotLookComplete() throws IOException {
         int leader = members.write("a", "1");
         String request = "GET /api/v1/kv/live?keys=a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
@@ -223,6 +228,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void aSlowClientGetsAllThatTheLeaderHasSentBeforeItClosed() throws IOException {
         String value = "x".repeat(200_000);
         int leader = members.write("a", value);
@@ -238,6 +244,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void headersAboutTheConnectionAreNotPassedOn() throws IOException {
         int leader = members.write("a", "1");
         String request = "GET /api/v1/kv/a HTTP/1.0\r\nHost: localhost\r\nIf-None-Match: *\r\n";
@@ -250,6 +257,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void aScanContinuesOnAnotherMember() throws Exception {
         Set<String> left = new HashSet<>();
         for (int i = 0; i < 500; i++) {
@@ -276,6 +284,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void allMembersHaveOneHistory() {
         Set<String> histories = new HashSet<>();
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
@@ -286,6 +295,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void aMemberThatReturnsShowsNothingThatIsOlderThanThreeSeconds() throws Exception {
         int leader = members.write("a", "old");
         members.awaitOnAll("a", "old");
@@ -307,6 +317,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void clientsThatKnowTheSlotsAreSentToTheLeader() throws Exception {
         int leader = members.write("a", "1");
         String address = "127.0.0.1:" + members.get(leader).respPort();

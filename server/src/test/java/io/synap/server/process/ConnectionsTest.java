@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What connections cost the server. */
+@Tag("ci")
 class ConnectionsTest {
     private static final int CONNECTIONS = 8_000;
     private static final int BYTES_EACH_MAX = 12 * 1024;
@@ -47,7 +48,6 @@ class ConnectionsTest {
     }
 
     @Test
-    @Tag("ci")
     void anIdleWebSocketCostsLessThanTwelveKilobytes() throws Exception {
         try (ServerProcess server = ServerProcess.start(folder.resolve("data"), "persistence.enabled=false")) {
             close(open(server.httpPort(), 500, HANDSHAKE, HANDSHAKE_REPLY_BYTES));

@@ -55,6 +55,7 @@ class FamiliesRestartTest {
     }
 
     @Test
+    @Tag("ci")
     void theMessagesOfConsumersThatDiedComeBackAfterARestartToo() throws Exception {
         Path data = folder.resolve("data");
         try (ServerProcess server = ServerProcess.start(data);

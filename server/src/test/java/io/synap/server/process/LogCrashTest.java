@@ -53,6 +53,7 @@ class LogCrashTest {
     }
 
     @Test
+    @Tag("ci")
     void serverThatIsKilledCountsEachAcceptedLineOnce() {
         int kills = Integer.getInteger("synap.kills", 2);
         for (int round = 0; round <= kills; round++) {

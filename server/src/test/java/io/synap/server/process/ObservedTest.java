@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
+import io.synap.server.lifecycle.ProgramServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -18,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,21 +36,22 @@ class ObservedTest {
     Path folder;
 
     @Test
+    @Tag("ci")
     void logLinesCarryTheRequestIdAndNothingThatIsStored() throws Exception {
         List<JsonNode> lines = new ArrayList<>();
         String log;
         try (ServerProcess server = ServerProcess.start(folder.resolve("data"), "logging.level=debug")) {
-            send(server, "PUT", "/api/v1/kv/" + KEY, SECRET, "trace-1");
+            send(server.httpPort(), "PUT", "/api/v1/kv/" + KEY, SECRET, "trace-1");
             send(
-                    server,
+                    server.httpPort(),
                     "POST",
                     "/api/v1/command",
                     "{\"command\":\"kv.set\",\"request_id\":\"envelope-7\",\"payload\":{\"key\":\"" + KEY
                             + "\",\"value\":\"" + SECRET + "\",\"if_version\":99}}",
                     "trace-2");
-            send(server, "POST", "/api/v1/command", "{\"command\":\"" + SECRET, "trace-3");
-            send(server, "GET", "/" + SECRET, "", "trace-4");
-            send(server, "DELETE", "/api/v1/kv/none", "", "");
+            send(server.httpPort(), "POST", "/api/v1/command", "{\"command\":\"" + SECRET, "trace-3");
+            send(server.httpPort(), "GET", "/" + SECRET, "", "trace-4");
+            send(server.httpPort(), "DELETE", "/api/v1/kv/none", "", "");
             assertThat(server.stop()).isZero();
             log = server.log();
         }
@@ -77,6 +80,7 @@ class ObservedTest {
     }
 
     @Test
+    @Tag("ci")
     void linesAboutTheRedisProtocolHaveTheIdsOfTheirTrace() throws Exception {
         HttpServer collector = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         collector.createContext("/", exchange -> {
@@ -106,23 +110,23 @@ class ObservedTest {
 
     @Test
     void listsAndCountsAreOfAllTransports() throws Exception {
-        try (ServerProcess server = ServerProcess.start(folder.resolve("data"));
+        try (ProgramServer server = new ProgramServer(folder.resolve("data"));
                 RespClient resp = new RespClient(server.respPort())) {
             resp.call("SET", "a", "1");
             resp.call("GET", "a");
             resp.call("GET", "b");
             // Not in the form that the fast lane takes.
             resp.call("get", "b");
-            send(server, "GET", "/api/v1/kv/b", "", "r");
-            String clients = send(server, "GET", "/clients", "", "r");
+            send(server.httpPort(), "GET", "/api/v1/kv/b", "", "r");
+            String clients = send(server.httpPort(), "GET", "/clients", "", "r");
             assertThat(clients).contains("\"protocol\":\"http\"").contains("\"cmd\":\"get\"");
             assertThat(JSON.readTree(clients).get("count").asInt()).isEqualTo(2);
-            JsonNode counts =
-                    JSON.readTree(send(server, "GET", "/kv/stats", "", "r")).get("operations");
+            JsonNode counts = JSON.readTree(send(server.httpPort(), "GET", "/kv/stats", "", "r"))
+                    .get("operations");
             assertThat(counts.get("gets").asInt()).isEqualTo(4);
             assertThat(counts.get("hits").asInt()).isEqualTo(1);
             assertThat(counts.get("misses").asInt()).isEqualTo(3);
-            assertThat(send(server, "GET", "/metrics", "", "r"))
+            assertThat(send(server.httpPort(), "GET", "/metrics", "", "r"))
                     .contains("synap_kv_operations_total{operation=\"get\",status=\"miss\"} 3.0")
                     .contains("synap_kv_operations_total{operation=\"get\",status=\"success\"} 1.0");
         }
@@ -137,9 +141,9 @@ class ObservedTest {
         return found.getFirst();
     }
 
-    private String send(ServerProcess server, String method, String path, String body, String requestId)
+    private String send(int port, String method, String path, String body, String requestId)
             throws IOException, InterruptedException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.httpPort() + path))
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
                 .method(method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body))
                 .header("traceparent", "00-" + TRACE + "-b7ad6b7169203331-01");
         if (!requestId.isEmpty()) {

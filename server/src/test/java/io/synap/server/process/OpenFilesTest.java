@@ -8,10 +8,12 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server keeps files for itself when clients take all that they can get. */
+@Tag("ci")
 class OpenFilesTest {
     private static final int FILES_MAX = 400;
     private static final String FULL = "ERR max number of clients reached";

@@ -21,10 +21,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Passwords, keys and tokens do not appear in anything that the server writes or answers. */
+@Tag("ci")
 class PlantedSecretsTest {
     /** Part of every secret that the test chooses. */
     private static final String PLANTED = "planted";

@@ -12,10 +12,12 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A request whose answer a hard stop took away can be sent again: what was done is not done twice. */
+@Tag("ci")
 class SessionCrashTest {
     private static final SessionId SESSION = new SessionId(0x5e55, 10);
 

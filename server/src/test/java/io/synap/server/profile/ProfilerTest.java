@@ -19,7 +19,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("ci")
 @Timeout(120)
 class ProfilerTest {
     private long[] kept = {};
@@ -60,6 +59,7 @@ class ProfilerTest {
     }
 
     @Test
+    @Tag("ci")
     void allocationsEndInTheirType() throws IOException {
         assertThat(profileOfWork("alloc").get("collapsed").asText()).contains("ProfilerTest.work;new long[] ");
     }
@@ -77,6 +77,7 @@ class ProfilerTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("ci")
     void recordingHasOnlySamples(Sampler sampler, @TempDir Path folder) throws IOException {
         Path file = folder.resolve("recording.jfr");
         Profile profile = new Profile(sampler);

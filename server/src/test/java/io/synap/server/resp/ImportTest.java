@@ -8,6 +8,7 @@ import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.Connections;
 import io.synap.cli.command.TerminalInfo;
 import io.synap.server.Eventually;
+import io.synap.server.Ports;
 import io.synap.server.cli.SynapCommand;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
@@ -51,7 +52,7 @@ final class ImportTest {
 
     private final List<AutoCloseable> opened = new ArrayList<>();
     private Runnable stop = () -> {};
-    private int port;
+    private final int port = Ports.free();
     private RawConnection ours;
     private RawConnection theirs;
 
@@ -79,7 +80,6 @@ final class ImportTest {
         all.addAll(List.of(settings));
         SynapServer server = TestServer.start(SynapConfig.load(null, Map.of(), all));
         stop = server::close;
-        port = Integer.parseInt(server.describe().replaceFirst("(?s).*resp=127\\.0\\.0\\.1:(\\d+).*", "$1"));
         ours = keep(new RawConnection(port));
     }
 
@@ -143,6 +143,19 @@ final class ImportTest {
     }
 
     @Test
+    void fileIsImported() throws IOException {
+        // The string a and the list l in database 0. A checksum of zero is not verified.
+        String file = "REDIS0009\376\0" + "\0\1a\2hi" + "\1\1l\2\1x\1y" + "\377" + "\0".repeat(8);
+        startSynap();
+
+        assertThat(run(Files.writeString(folder.resolve("dump.rdb"), file, StandardCharsets.ISO_8859_1)))
+                .endsWith("imported 2 expired 0 libraries 0 skipped 0 [0]");
+        assertThat(ours.call("GET", "a")).isEqualTo("$2\r\nhi\r\n");
+        assertThat(ours.call("LRANGE", "l", "0", "-1")).isEqualTo("*2\r\n$1\r\nx\r\n$1\r\ny\r\n");
+    }
+
+    @Test
+    @Tag("ci")
     void redisIsCopiedCompletely() throws IOException {
         copyFileAndServer("redis-server");
     }

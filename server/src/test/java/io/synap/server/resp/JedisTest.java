@@ -35,6 +35,7 @@ class JedisTest {
         return new Jedis(
                 new HostAndPort("127.0.0.1", server.port()),
                 DefaultJedisClientConfig.builder()
+                        .timeoutMillis(60_000)
                         .protocol(version)
                         .clientName("jedis")
                         .build());
@@ -49,9 +50,10 @@ class JedisTest {
             assertThat(jedis.get("a")).isEqualTo("1");
             assertThat(jedis.get("no")).isNull();
             assertThat(jedis.set("a", "2", SetParams.setParams().nx())).isNull();
+            long began = System.currentTimeMillis();
             assertThat(jedis.set("a", "2", SetParams.setParams().xx().ex(100))).isEqualTo("OK");
             assertThat(jedis.setGet("a", "3", SetParams.setParams().keepTtl())).isEqualTo("2");
-            assertThat(jedis.ttl("a")).isBetween(98L, 100L);
+            assertThat(jedis.ttl("a")).isBetween(99 - (System.currentTimeMillis() - began) / 1000, 100L);
             assertThat(jedis.setnx("a", "4")).isZero();
             assertThat(jedis.setex("b", 100, "x")).isEqualTo("OK");
             assertThat(jedis.psetex("c", 100_000, "x")).isEqualTo("OK");

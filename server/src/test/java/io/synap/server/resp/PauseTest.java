@@ -145,14 +145,22 @@ class PauseTest {
 
     @Test
     void whoWaitsIsNotIdle() throws IOException {
-        try (RespTestServer server = RespTestServer.start(
-                        s -> RespTestServer.withLimits(s, s.limits(), 10, 100, s.outputBytesMax()));
+        try (RespTestServer server = RespTestServer.onOneLoop();
                 RawConnection client = new RawConnection(server.port());
                 RawConnection silent = new RawConnection(server.port())) {
-            client.send("WAIT 1 2500\r\nPING\r\n");
-            assertThat(silent.untilClosed()).isEmpty();
+            client.send("WAIT 1 1\r\nPING\r\n");
             assertThat(client.reply()).isEqualTo(":0\r\n");
             assertThat(client.reply()).isEqualTo("+PONG\r\n");
+            client.send("WAIT 1 600000\r\n");
+            awaitWaiting(silent, 1);
+
+            server.server().change(new RespTuning(100, 1, -1, 0));
+            assertThat(silent.untilClosed()).isEmpty();
+            server.server().change(RespTuning.DEFAULTS);
+
+            try (RawConnection other = new RawConnection(server.port())) {
+                assertThat(other.call("CLIENT", "LIST")).contains(" flags=b ");
+            }
         }
     }
 

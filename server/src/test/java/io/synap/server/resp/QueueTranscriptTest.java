@@ -136,7 +136,7 @@ class QueueTranscriptTest {
             QPAUSE q                                      -> +OK|
             QRECEIVE q c                                  -> *-1|
             QRESUME q                                     -> +OK|
-            QRECEIVE q c COUNT 5 LEASE 5000               -> *1|*6|$3|1-1|$1|a|:1|:4|:#|*4|$1|h|$1|v|$1|i|$1|w|
+            QRECEIVE q c COUNT 5 LEASE 50000              -> *1|*6|$3|1-1|$1|a|:1|:4|:#|*4|$1|h|$1|v|$1|i|$1|w|
             QEXTEND q 90000 1-1                           -> :1|
             QEXTEND q 0 1-1                               -> -ERR the lease is out of range|
             QEXTEND q 90000 9-1                           -> -MESSAGENOTFOUND no such message|

@@ -1,14 +1,15 @@
 package io.synap.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.synap.protocol.resp.RespLimits;
+import io.synap.server.LateMajority;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 
 /** Bytes in, bytes out. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
@@ -362,8 +363,8 @@ class RespTranscriptTest {
     }
 
     @Test
-    @DisabledIfSystemProperty(named = "synap.majority", matches = "late", disabledReason = "every server has a log")
     void withoutALogNobodyCanWaitForIt() throws IOException {
+        assumeFalse(LateMajority.EVERYWHERE, "with a late majority every server has a log");
         try (RespTestServer server = RespTestServer.start();
                 RawConnection client = new RawConnection(server.port())) {
             assertThat(client.call("WAITAOF", "1", "0", "0"))

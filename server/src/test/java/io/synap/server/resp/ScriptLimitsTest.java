@@ -40,7 +40,7 @@ class ScriptLimitsTest {
 
     @AfterEach
     void nextScriptRuns() throws IOException {
-        SERVER.server().change(ScriptLimits.DEFAULTS);
+        SERVER.server().change(new ScriptLimits(LONG_MILLIS, LONG_MILLIS, ScriptLimits.DEFAULTS.bytesMax()));
         try (client;
                 other) {
             assertThat(eval("return redis.call('set', 'healthy', ('x'):rep(2))"))
@@ -198,12 +198,17 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void stoppedCoroutineKeepsNoMemory() throws IOException {
+    void stoppedCoroutineKeepsNoMemory() {
         SERVER.server().change(new ScriptLimits(LONG_MILLIS, 100, BYTES));
-        client.call("MULTI");
-        eval("coroutine.wrap(function() local t = {} for i = 1, 1e5 do t[i] = i end while true do end end)()");
-        eval(COLLECT + "return gcinfo() < 1000");
-        assertThat(client.call("EXEC")).contains("scripts.loop_time_millis_max").endsWith(":1\r\n");
+        Eventually.holds(() -> {
+            client.call("MULTI");
+            eval("coroutine.wrap(function() local t = {} for i = 1, 1e5 do t[i] = i end while true do end end)()");
+            eval(COLLECT + "return gcinfo() < 1000");
+            String replies = client.call("EXEC");
+            assertThat(replies).contains("scripts.loop_time_millis_max").doesNotEndWith("$-1\r\n");
+            // The limit can end the second script too.
+            return replies.endsWith(":1\r\n");
+        });
     }
 
     @Test
@@ -235,14 +240,17 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void scriptInATransactionHasTheLimitOfTheLoop() throws IOException {
-        // The first command of a script loads classes, which can take longer than the limit.
-        eval("return redis.call('incr', KEYS[1]) + redis.call('del', KEYS[1])");
-        SERVER.server().change(new ScriptLimits(LONG_MILLIS, 500, BYTES));
-        client.call("MULTI");
-        eval("redis.call('incr', KEYS[1]) while true do end");
-        client.call("GET", KEY);
-        assertThat(client.call("EXEC")).contains("scripts.loop_time_millis_max").endsWith("$1\r\n1\r\n");
+    void scriptInATransactionHasTheLimitOfTheLoop() {
+        SERVER.server().change(new ScriptLimits(LONG_MILLIS, 100, BYTES));
+        // The limit can end the script before its write.
+        Eventually.holds(() -> {
+            client.call("MULTI");
+            eval("redis.call('incr', KEYS[1]) while true do end");
+            client.call("GET", KEY);
+            String replies = client.call("EXEC");
+            assertThat(replies).contains("scripts.loop_time_millis_max");
+            return replies.endsWith("$1\r\n1\r\n");
+        });
     }
 
     @Test

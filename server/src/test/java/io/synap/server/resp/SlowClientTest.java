@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
+import io.synap.server.Eventually;
 import io.synap.server.node.RequestMemory;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -114,9 +115,10 @@ class SlowClientTest {
                 RawConnection slow = new RawConnection(server.port(), 4 * 1024)) {
             assertThat(other.call("SET", "a", "v".repeat(10_000))).isEqualTo("+OK\r\n");
             slow.send("GET a\r\n".repeat(2_000));
-            while (server.bufferLimitsExceeded() == 0) {
+            Eventually.holds(() -> {
                 assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
-            }
+                return server.bufferLimitsExceeded() > 0;
+            });
             assertThat(slow.untilClosed().length()).isLessThan(20_000_000);
             assertThat(server.bufferLimitsExceeded()).isEqualTo(1);
         }
@@ -170,9 +172,10 @@ class SlowClientTest {
                 each.send("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$250000\r\n" + "v".repeat(200_000));
                 unfinished.add(each);
             }
-            while (server.bufferLimitsExceeded() == 0) {
+            Eventually.holds(() -> {
                 assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
-            }
+                return server.bufferLimitsExceeded() > 0;
+            });
             awaitBuffersAtMost(other, buffers / 2);
             for (RawConnection each : unfinished) {
                 each.close();
@@ -225,6 +228,7 @@ class SlowClientTest {
             long before = bufferBytes();
             int requests = value.length() > 1_000_000 ? REQUESTS / 10 : REQUESTS * 20;
             CompletableFuture<Void> sending = CompletableFuture.runAsync(() -> sendGets(slow, requests));
+            Eventually.holds(slow::hasReply);
             for (int i = 0; i < 2_000; i++) {
                 assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
             }

@@ -103,7 +103,7 @@ class StreamClientsTest {
     @Test
     void jedisReadsWhatItWrote() {
         try (RespTestServer server = RespTestServer.start();
-                Jedis jedis = new Jedis("127.0.0.1", server.port())) {
+                Jedis jedis = new Jedis("127.0.0.1", server.port(), 60_000)) {
             StreamEntryID first = jedis.xadd("s", XAddParams.xAddParams().id("1-1"), Map.of("a", "1"));
             StreamEntryID second = jedis.xadd("s", XAddParams.xAddParams(), Map.of("b", "2"));
             assertThat(jedis.xlen("s")).isEqualTo(2);

@@ -302,8 +302,10 @@ class TelemetryTest {
         try {
             telemetry.add(new LoopDelays(loops));
             EventExecutor busy = loops.iterator().next();
-            long startNanos = System.nanoTime();
-            busy.submit(() -> Eventually.until(() -> System.nanoTime() - startNanos > BUSY_NANOS))
+            busy.submit(() -> {
+                        long startNanos = System.nanoTime();
+                        Eventually.until(() -> System.nanoTime() - startNanos > BUSY_NANOS);
+                    })
                     .get();
             Eventually.until(() -> lines().stream()
                     .filter(line -> line.startsWith("synap_event_loop_delay_seconds_sum{loop=\"0\"}"))

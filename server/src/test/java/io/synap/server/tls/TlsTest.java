@@ -149,6 +149,7 @@ class TlsTest {
         try (Jedis jedis = new Jedis(
                 new HostAndPort("localhost", respPort()),
                 DefaultJedisClientConfig.builder()
+                        .timeoutMillis(60_000)
                         .ssl(true)
                         .sslSocketFactory(trusting().context().getSocketFactory())
                         .build())) {
@@ -209,12 +210,15 @@ class TlsTest {
                 options.certificateAuthority(authority.authority());
             }
             try (SynapClient client = SynapClient.connect(options)) {
-                assertThatThrownBy(
+                String reason = host.equals("localhost") ? "unable to find valid certification path" : "127.0.0.1";
+                // A call can reach its deadline before the first handshake has failed.
+                Eventually.until(() -> assertThatThrownBy(
                                 () -> client.kv().get("a").toCompletableFuture().join())
                         .as(host)
                         .isInstanceOf(CompletionException.class)
-                        .hasMessageContaining(
-                                host.equals("localhost") ? "unable to find valid certification path" : "127.0.0.1");
+                        .actual()
+                        .toString()
+                        .contains(reason));
             }
         }
     }

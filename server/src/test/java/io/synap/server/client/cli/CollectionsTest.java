@@ -16,6 +16,7 @@ import io.synap.client.collection.Scored;
 import io.synap.client.collection.Sets;
 import io.synap.client.collection.SortedSets;
 import io.synap.client.error.RejectedException;
+import io.synap.server.client.LiveServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

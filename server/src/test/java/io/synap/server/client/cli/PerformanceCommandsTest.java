@@ -2,6 +2,7 @@ package io.synap.server.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.client.LiveServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

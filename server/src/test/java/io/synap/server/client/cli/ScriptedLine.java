@@ -70,10 +70,10 @@ final class ScriptedLine implements AutoCloseable {
     }
 
     int execute(OutputStream out, OutputStream err, String in, String... words) {
-        return newLine(out, err, in).execute(words);
+        return newLine(out, err, in, words).execute(words);
     }
 
-    private CommandLine newLine(OutputStream out, OutputStream err, String in) {
+    private CommandLine newLine(OutputStream out, OutputStream err, String in, String... words) {
         CommandLine line = new CommandLine(new SynapCommand());
         ClientCommands.addTo(
                 line,
@@ -83,7 +83,8 @@ final class ScriptedLine implements AutoCloseable {
                         err,
                         TerminalInfo.NONE,
                         environment,
-                        connections));
+                        connections),
+                words);
         return line;
     }
 

@@ -14,8 +14,8 @@ import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Measures publish, receive and ack in one shard, with batches of 32 messages of 100 B. This is a main program, not a
- * test. Argument: the number of other messages in the queue.
+ * Measures publish, receive and ack in one shard, with batches of 32 messages of 100 B.
+ * Argument: the number of other messages in the queue (0).
  */
 public final class QueueSpeedMain {
     private static final int BATCH = 32;
@@ -49,7 +49,7 @@ public final class QueueSpeedMain {
     }
 
     public static void main(String[] arguments) {
-        long waiting = Long.parseLong(arguments[0]);
+        long waiting = arguments.length > 0 ? Long.parseLong(arguments[0]) : 0;
         try (Arena arena = Arena.ofConfined()) {
             new QueueSpeedMain(arena).run(waiting);
         }

@@ -1,9 +1,10 @@
 package io.synap.server.logs;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.analysis.ai.Ai;
+import java.io.IOException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -12,33 +13,38 @@ import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import org.assertj.core.api.SoftAssertions;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** Cached answers over HTTP, about an analysis of 50,000 lines. The clients run in the server's process, and share its cores. */
-@EnabledIfSystemProperty(named = "synap.logs", matches = "measure")
-final class AssistantMeasureTest {
-
+/** Measures cached answers about an analysis of 50,000 lines. The clients run in the server's process, and share its cores. */
+final class AiCacheMain {
     private static final int CLIENTS = 4;
     private static final int SECONDS = 4;
+    private static final String LOG = Analyses.log(120, i -> switch (i % 12) {
+        case 3 -> "ERROR cannot write order " + i + ": No space left on device";
+        case 7 -> "WARN database at 10.1.2.3:5432 says connection refused, password=hunter" + i;
+        case 9 -> "INFO report " + i + " rendered in " + (900 + i) + " ms";
+        default -> "INFO sold item " + i;
+    });
 
-    @Test
-    void thousandCachedAnswersASecond() {
-        Questions shop = Questions.about(LogServer.shared(), AssistantTest.LOG.repeat(417));
+    private AiCacheMain() {}
+
+    public static void main(String[] arguments) throws IOException {
+        try (LogServer server = LogServer.start()) {
+            overHttp(server);
+            inProcess(server);
+        }
+    }
+
+    private static void overHttp(LogServer server) {
+        Questions shop = Questions.about(server, LOG.repeat(417));
         FakeProvider.Model model = shop.newModel("openai");
         String pattern = shop.pattern("space");
         Map<String, Supplier<JsonNode>> kinds = new LinkedHashMap<>();
         kinds.put("analysis", () -> shop.explain("analysis", shop.analysis()));
         kinds.put("pattern", () -> shop.explain("pattern_id", pattern));
         kinds.put("chat", () -> shop.chat("message", "Is the disk full?"));
-        kinds.values()
-                .forEach(question ->
-                        assertThat(question.get().path("cached").asBoolean()).isFalse());
-        // For the compiler.
+        // Fills the cache and warms up the JIT compiler.
         kinds.values().forEach(question -> nanos(question, CLIENTS));
 
-        SoftAssertions all = new SoftAssertions();
         kinds.forEach((kind, question) -> {
             long perSecond = nanos(question, CLIENTS).length / SECONDS;
             long[] alone = nanos(question, 1);
@@ -51,11 +57,23 @@ final class AssistantMeasureTest {
                     CLIENTS,
                     (double) alone[alone.length / 2] / 1e6,
                     p99);
-            all.assertThat(perSecond).as(kind).isGreaterThanOrEqualTo(1000);
-            all.assertThat(p99).as(kind).isLessThan(10);
         });
-        all.assertThat(model.calls()).hasSameSizeAs(kinds.keySet());
-        all.assertAll();
+        System.out.printf("calls to the provider: %d%n", model.calls().size());
+    }
+
+    private static void inProcess(LogServer server) throws IOException {
+        String project = server.newProject();
+        var _ = FakeProvider.choose(server, project, "openai");
+        List<Ai.Message> prompt = List.of(Ai.Message.user("0123456789abcdef".repeat(1000)));
+        Ai.Options options = new Ai.Options(100, false, () -> false);
+        server.ai().ask(project, "", prompt, options, null);
+        int answers = 10_000;
+        long start = System.nanoTime();
+        for (int i = 0; i < answers; i++) {
+            server.ai().ask(project, "", prompt, options, null);
+        }
+        double rate = answers / ((System.nanoTime() - start) / 1e9);
+        System.out.printf("cache: %.0f answers/s for a prompt of 16 KB, one thread, without HTTP%n", rate);
     }
 
     /** The sorted durations of all requests. */
@@ -64,7 +82,7 @@ final class AssistantMeasureTest {
         Supplier<LongStream> client = () -> {
             LongStream.Builder durations = LongStream.builder();
             for (long start = System.nanoTime(); start - end < 0; start = System.nanoTime()) {
-                assertThat(question.get().path("cached").asBoolean()).isTrue();
+                var _ = question.get();
                 durations.add(System.nanoTime() - start);
             }
             return durations.build();

@@ -11,8 +11,8 @@ import io.synap.protocol.operation.SessionPrefix;
 import java.lang.foreign.Arena;
 
 /**
- * Measures the time that a session adds to a SET of 16 and 64 bytes in one shard, and the memory of sessions. This is a
- * main program, not a test. Arguments: the number of keys, and the number of sessions.
+ * Measures the time that a session adds to a SET of 16 and 64 bytes in one shard, and the memory of sessions.
+ * Arguments: the number of keys (100,000), and the number of sessions (50).
  */
 public final class SessionSpeedMain {
     private static final int OPERATIONS = 5_000_000;
@@ -42,8 +42,10 @@ public final class SessionSpeedMain {
     }
 
     public static void main(String[] arguments) {
+        int keys = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 100_000;
+        int sessions = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 50;
         try (Arena arena = Arena.ofConfined()) {
-            new SessionSpeedMain(arena, Integer.parseInt(arguments[0]), Integer.parseInt(arguments[1])).run();
+            new SessionSpeedMain(arena, keys, sessions).run();
         }
     }
 

@@ -23,12 +23,11 @@ import org.junit.jupiter.api.Timeout;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The precision of the percentiles, and with {@code -Dsynap.logs=all} the speed of folding. Both log their figures. */
+/** The precision of the percentiles, which it logs, and the counts after millions of records. */
 @Timeout(300)
-class WindowMeasureTest {
-    private static final Logger LOG = LoggerFactory.getLogger(WindowMeasureTest.class);
+class WindowAccuracyTest {
+    private static final Logger LOG = LoggerFactory.getLogger(WindowAccuracyTest.class);
     private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
-    private static final boolean IS_LONG = "all".equals(System.getProperty("synap.logs"));
 
     private final Random random = new Random(SEED);
     private final Traffic traffic = new Traffic();
@@ -52,6 +51,16 @@ class WindowMeasureTest {
 
     @Test
     void percentilesAreWithinOnePercentAtAllLevels() {
+        assertPercentiles(300);
+    }
+
+    @Test
+    @Tag("nightly")
+    void percentilesAreWithinOnePercentAtAllLevelsWithManyRecords() {
+        assertPercentiles(10_000);
+    }
+
+    private void assertPercentiles(int recordsPerMinute) {
         Map<String, DoubleSupplier> distributions = distributions();
         List<RequestRecord> all = new ArrayList<>();
         for (int round = 0; round < 12; round++) {
@@ -60,7 +69,7 @@ class WindowMeasureTest {
             double factor = 1 + round / 3.0;
             List<RequestRecord> records = new ArrayList<>();
             distributions.forEach((name, millis) -> DoubleStream.generate(millis)
-                    .limit(IS_LONG ? 10_000 : 300)
+                    .limit(recordsPerMinute)
                     .forEach(each -> records.add(Traffic.request(Traffic.now(), name, 200, each * factor))));
             traffic.send(records);
             all.addAll(records);
@@ -127,11 +136,8 @@ class WindowMeasureTest {
                         .limit(1000)
                         .toList());
             }
-            long start = System.nanoTime();
             Traffic.windows().start();
             traffic.process();
-            double seconds = (System.nanoTime() - start) / 1e9;
-            LOG.warn("400 series, with reading and commits: {} records/s", Math.round(1e6 / seconds));
             assertThat(traffic.status()).isEqualTo((round + 1) + "000000 0 0 0");
         }
     }

@@ -2,46 +2,40 @@ package io.synap.server.client;
 
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
-import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
-/** A whole server in this process that keeps nothing, and clients of it. Thread-safe. */
-final class QueueServer implements AutoCloseable {
-    private static final Pattern HTTP_PORT = Pattern.compile("http=127\\.0\\.0\\.1:(\\d+)");
-
+/** A whole server in this process, and clients of it. Thread-safe. */
+public final class LiveServer implements AutoCloseable {
     private final SynapServer server;
-    private final int port;
 
-    QueueServer() {
+    /** Without persistence. */
+    public LiveServer() {
+        this("persistence.enabled=false");
+    }
+
+    public LiveServer(Path folder) {
+        this("persistence.dir=" + folder.resolve("data"));
+    }
+
+    private LiveServer(String persistence) {
         try {
-            server = TestServer.start(SynapConfig.load(
-                    null,
-                    Map.of(),
-                    List.of("persistence.enabled=false", "http.port=0", "resp.port=0", "metrics.host=false")));
+            server = TestServer.start(persistence, "metrics.host=false");
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
-        Matcher found = HTTP_PORT.matcher(server.describe());
-        if (!found.find()) {
-            throw new IllegalStateException(server.describe());
-        }
-        port = Integer.parseInt(found.group(1));
     }
 
-    int port() {
-        return port;
+    public int port() {
+        return TestServer.httpPort(server);
     }
 
     SynapClient client() {
-        return clientOf(port);
+        return clientOf(port());
     }
 
     /** A client that connects again within moments. */

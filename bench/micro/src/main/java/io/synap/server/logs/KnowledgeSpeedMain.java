@@ -1,0 +1,29 @@
+package io.synap.server.logs;
+
+import java.io.IOException;
+import java.util.Random;
+
+/** Measures suggestions and lists over HTTP, and the heap, of a knowledge base with 10,000 entries. */
+final class KnowledgeSpeedMain {
+    private KnowledgeSpeedMain() {}
+
+    public static void main(String[] arguments) throws IOException {
+        KnowledgeSamples samples = new KnowledgeSamples();
+        Random random = new Random(1);
+        try (LogServer server = LogServer.start("logs.knowledge_entries_max=30000")) {
+            KnowledgeBase base = KnowledgeBase.in(server);
+            base.load(samples.entries);
+            var _ = base.ids("disk");
+            long heap = Measure.heapBytes();
+            samples.loadTenThousand(base, random);
+            Measure.latency("the first suggestion", 1, () -> base.ids("disk"));
+            System.out.printf("heap for each entry: %d bytes%n", (Measure.heapBytes() - heap) / 10_000);
+            Measure.latency("a suggestion", 300, () -> {
+                int question = random.nextInt(samples.questions.size());
+                base.ids(samples.questions.get(question).text());
+            });
+            Measure.latency("a page of the list", 100, () -> base.get("/knowledge"));
+            Measure.latency("a search in the list", 20, () -> base.get("/knowledge?search=disk"));
+        }
+    }
+}

@@ -1,0 +1,19 @@
+package io.synap.server.logs;
+
+import java.util.List;
+
+/** Measures the list of 100,000 patterns over HTTP. The first filter by category classifies all of them. */
+final class PatternListMain {
+    private PatternListMain() {}
+
+    public static void main(String[] arguments) {
+        try (LogServer server = LogServer.start()) {
+            String project = server.newProject();
+            FullProjects.addPatterns(server, project);
+            for (String list : List.of("patterns", "patterns?category=infrastructure")) {
+                String path = "/api/v1/projects/" + project + "/" + list;
+                Measure.latency(list, 3, () -> server.get(path).ok());
+            }
+        }
+    }
+}
