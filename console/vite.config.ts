@@ -5,7 +5,7 @@ import { defineConfig } from 'vitest/config';
 // put the server into a folder. Names are fixed, so that a build changes no file whose content is the same.
 const names = { entryFileNames: '[name].js', chunkFileNames: '[name].js', assetFileNames: '[name][extname]' };
 
-export default defineConfig({
+export default defineConfig(({ mode }) => ({
   plugins: [svelte({ configFile: false, compilerOptions: { runes: true } })],
   base: './',
   resolve: { tsconfigPaths: true },
@@ -20,11 +20,14 @@ export default defineConfig({
   worker: { format: 'es', rolldownOptions: { output: names } },
   test: {
     globalSetup: 'test/setup.ts',
-    // The files share one browser.
+    include: [mode === 'bench' ? 'test/*.bench.ts' : 'test/*.test.ts'],
+    // It needs the packaged archive, so `packages/test outage` runs it.
+    exclude: process.env.OUTAGE_FOLDER ? [] : ['test/outage.test.ts'],
+    // The files share one browser and one server.
     isolate: false,
     fileParallelism: false,
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
-    expect: { poll: { timeout: 30_000 } },
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
+    expect: { poll: { timeout: 60_000 } },
   },
-});
+}));

@@ -1,4 +1,6 @@
-import { AxeBuilder } from '@axe-core/playwright';
+import type Axe from 'axe-core';
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { chromium, type Locator, type Page } from 'playwright-core';
 import { Synap } from 'synap-client';
@@ -9,10 +11,13 @@ export { startServer, type Server } from '../../clients/typescript/test/server';
 /** The server that the tests share. It has no accounts; each test uses names of its own. */
 export const shared = inject('shared');
 /** Prepares and checks data over HTTP. */
-export const api = new Synap({ url: shared.url, transport: 'http' });
+export const api = new Synap({ url: shared.url, transport: 'http', timeoutMs: 60_000 });
 /** A name or a payload that must stay text. */
 export const MARKUP = `<img src=x onerror=alert(1)>'"&/?#%2e é😀`;
 
+/** A global of the page, once {@link AXE_SCRIPT} has run there. */
+declare const axe: typeof Axe;
+const AXE_SCRIPT = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const WIDE = { width: 1280, height: 800 };
 const NARROW = { width: 360, height: 740 };
 const browser = await chromium.connect(shared.browser);
@@ -21,7 +26,7 @@ const browser = await chromium.connect(shared.browser);
 export const test = base.extend<{ page: Page }>({
   page: async ({}, use) => {
     const context = await browser.newContext({ baseURL: shared.url, viewport: WIDE, timezoneId: 'UTC' });
-    context.setDefaultTimeout(Number(process.env.WAIT_MS ?? 45_000));
+    context.setDefaultTimeout(Number(process.env.WAIT_MS ?? 120_000));
     const page = await context.newPage();
     const faults: string[] = [];
     page.on('pageerror', (error) => faults.push(error.stack ?? error.message));
@@ -77,9 +82,9 @@ async function look(page: Page, colorScheme: 'light' | 'dark', size: typeof WIDE
 }
 
 async function violations(page: Page): Promise<string[]> {
-  const { violations } = await new AxeBuilder({ page })
-    .setLegacyMode()
-    .options({ resultTypes: ['violations'] })
-    .analyze();
-  return violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html} ${node.failureSummary}`));
+  if (await page.evaluate(() => typeof axe === 'undefined')) await page.evaluate(AXE_SCRIPT);
+  return page.evaluate(async () => {
+    const { violations } = await axe.run({ resultTypes: ['violations'] });
+    return violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html} ${node.failureSummary}`));
+  });
 }

@@ -104,15 +104,15 @@ test('the browser reads encodings, gzip and time zones as the server does', asyn
   await compare(page, 'GMT-03:30', { 'UTF-16 with CR': Buffer.from(lines.join('\r'), 'utf16le').swap16() });
 });
 
-test.runIf(existsSync(LOGHUB))(
-  'the browser learns the headers of Loghub as the server does',
-  ONCE_MORE,
-  async ({ page }) => {
+if (process.env.LOGHUB || existsSync(LOGHUB)) {
+  test('the browser learns the headers of Loghub as the server does', ONCE_MORE, async ({ page }) => {
     const files = readdirSync(LOGHUB, { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith('_2k.log'))
       .map(
         (name) => [name, text(readFileSync(join(LOGHUB, name), 'utf8').split('\n').slice(0, LOGHUB_LINES))] as const,
       );
     expect(await compare(page, 'UTC', Object.fromEntries(files))).toContain('header');
-  },
-);
+  });
+} else {
+  console.warn(`The parsers are not compared on Loghub: ${LOGHUB} is missing. Set LOGHUB to its folder.`);
+}

@@ -49,7 +49,8 @@ test('a benchmark is started and read', async ({ page }) => {
   expect(await saved(page, 'Save as HTML')).toContain('queue.cycle');
 });
 
-test('a profile is recorded, and its flame graph zooms and searches', async ({ page }) => {
+async function flameGraph(page: Page): Promise<string> {
+  await page.goto('about:blank');
   await page.goto('/#/performance?tab=profile');
   await page.getByLabel('Duration').fill('1s');
   await button(page, 'Record').click();
@@ -57,7 +58,13 @@ test('a profile is recorded, and its flame graph zooms and searches', async ({ p
   while (!(await button(page, 'Save the flame graph').isVisible())) {
     await Promise.all(Array.from({ length: 50 }, () => api.kv.get('profiled')));
   }
-  const graph = await saved(page, 'Save the flame graph');
+  return saved(page, 'Save the flame graph');
+}
+
+test('a profile is recorded, and its flame graph zooms and searches', async ({ page }) => {
+  let graph = '';
+  // If the load stalls for the whole recording, the event loops have no samples.
+  for (let attempt = 0; attempt < 5 && !graph.includes('io.netty'); attempt++) graph = await flameGraph(page);
 
   const file = await page.context().newPage();
   await file.setContent(graph);

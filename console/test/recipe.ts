@@ -16,7 +16,7 @@ const EVENTUALLY = { timeout: 180_000, interval: 1000 };
 const PATIENT = 'synap() { [[ $1 != server ]] || exec synap "$@"; command synap "$@" --deadline 2m; }\n';
 
 /**
- * Types a page of the manual into one shell, section by section. Blocks have the meaning that `ExamplesTest` gives them:
+ * Types a page of the manual into one shell, section by section. Blocks have the meaning that `ExamplesIT` gives them:
  * a file, commands with what they print, or commands that are repeated until they print it.
  */
 export class Recipe {

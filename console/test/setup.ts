@@ -4,6 +4,29 @@ import { chromium } from 'playwright-core';
 import type { TestProject } from 'vitest/node';
 import { startServer } from '../../clients/typescript/test/server';
 
+const DISABLED_FEATURES = [
+  // Each browser context would render the pop-ups of its address bar, with about two seconds of CPU time.
+  'WebUIOmniboxPopup',
+  'WebUIOmniboxAimPopup',
+  'WebUIOmniboxFullPopup',
+  // It would also start a renderer process that it never uses.
+  'SpareRendererForSitePerProcess',
+  // Playwright's defaults, which this list replaces.
+  'AimEnabled',
+  'AvoidCorsURLLoaderRestartOnRedirect',
+  'AvoidUnnecessaryBeforeUnloadCheckSync',
+  'DestroyProfileOnBrowserClose',
+  'HttpsFirstBalancedModeAutoEnable',
+  'HttpsUpgrades',
+  'LensOverlay',
+  'MediaRouter',
+  'NetworkTimeServiceQuerying',
+  'OptimizationHints',
+  'PaintHolding',
+  'PreconnectToSearch',
+  'ThirdPartyStoragePartitioning',
+];
+
 declare module 'vitest' {
   interface ProvidedContext {
     shared: { url: string; respPort: number; browser: string };
@@ -17,7 +40,11 @@ export default async function setup(project: TestProject): Promise<() => Promise
     .map((folder) => join(folder, 'chromium'))
     .find(existsSync);
   if (!executablePath) throw new Error('chromium is not on the PATH');
-  const args = ['--disable-gpu', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1'];
+  const args = [
+    '--disable-gpu',
+    `--disable-features=${DISABLED_FEATURES.join()}`,
+    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1',
+  ];
   const settings = ['--set', 'logs.webhook_hosts=127.0.0.1', '--set', 'replay.allowed_hosts=127.0.0.1'];
   // The recipe of the outage starts its own servers.
   const server = process.env.OUTAGE_FOLDER ? undefined : await startServer({ args: settings });

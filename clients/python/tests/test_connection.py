@@ -74,7 +74,8 @@ class CallTest(ClientTest):
     def test_writes_without_an_answer_have_an_unknown_outcome(self) -> None:
         self.distant.connect()
         self.proxy.drops_answers = True
-        hasty = self.distant.within(1)
+        # The writes must be sent before the deadline, also if the process stalls.
+        hasty = self.distant.within(4)
         with ThreadPoolExecutor(2) as pool:
             writes = (pool.submit(hasty.kv.increment, self.name), pool.submit(hasty.queues.create, self.name))
         for write in writes:

@@ -131,21 +131,24 @@ describe.each(Object.entries(FRAMEWORKS))('%s', (framework, application) => {
     }
   });
 
-  test.skipIf(framework === 'a fetch handler')('endpoints are templates, also after an error', async () => {
-    const { ask, next } = await start();
-    for (const [path, status, endpoint] of [
-      ['/orgs/orgs/members', 200, '/orgs/:org/members'],
-      ['/orgs/caf%C3%A9/members/7', 500, '/orgs/:org/members/:member'],
-      ['/orgs/members/members/7', 500, '/orgs/:org/members/:member'],
-      ['/orgs/acme/other', 404, '(unmatched)'],
-      ['/wp-admin', 404, '(unmatched)'],
-    ] as const) {
-      await ask(path);
-      expect(await next()).toMatchObject({ path, status, endpoint });
-    }
-    await ask('/users/7', { method: 'HEAD' });
-    expect(await next()).toMatchObject({ method: 'HEAD', endpoint: '/users/:id', response_bytes: 0 });
-  });
+  // A fetch handler has no routes.
+  if (framework !== 'a fetch handler') {
+    test('endpoints are templates, also after an error', async () => {
+      const { ask, next } = await start();
+      for (const [path, status, endpoint] of [
+        ['/orgs/orgs/members', 200, '/orgs/:org/members'],
+        ['/orgs/caf%C3%A9/members/7', 500, '/orgs/:org/members/:member'],
+        ['/orgs/members/members/7', 500, '/orgs/:org/members/:member'],
+        ['/orgs/acme/other', 404, '(unmatched)'],
+        ['/wp-admin', 404, '(unmatched)'],
+      ] as const) {
+        await ask(path);
+        expect(await next()).toMatchObject({ path, status, endpoint });
+      }
+      await ask('/users/7', { method: 'HEAD' });
+      expect(await next()).toMatchObject({ method: 'HEAD', endpoint: '/users/:id', response_bytes: 0 });
+    });
+  }
 
   test('a capture has bounded bodies and no secret headers', async () => {
     const { ask, next } = await start({ capture: { sampleRate: 1, bodyBytesMax: 8, secretHeaders: ['X-Pin'] } });

@@ -3,7 +3,7 @@ import { choose, createProject, shopLog } from './logs';
 
 const LINES = 50_000;
 
-test.runIf(process.env.MEASURE)('the time from choosing a file to its preview', async ({ page }) => {
+test('the time from choosing a file to its preview', async ({ page }) => {
   const log = shopLog(LINES).slice(0, LINES);
   const json = log.map((msg, id) => JSON.stringify({ level: 30, time: Date.now(), name: 'shop', req: { id }, msg }));
   await createProject('speed', { time_zone: 'Europe/Berlin' });

@@ -16,7 +16,7 @@ function serverNanos(): number {
   );
 }
 
-describe.runIf(process.env.MEASURE)('the speed of the console', { timeout: 900_000 }, () => {
+describe('the speed of the console', { timeout: 900_000 }, () => {
   test('the first page', async ({ page }) => {
     await (await page.context().newCDPSession(page)).send('Network.setCacheDisabled', { cacheDisabled: true });
     const millis = [];
