@@ -17,7 +17,6 @@
   </licenses>
 
   <modules>
-    <module>checks/format</module>
     <module>protocol</module>
     <module>engine</module>
     <module>replication</module>
@@ -38,10 +37,17 @@
     <maven.compiler.release>25</maven.compiler.release>
     <!-- Set by the JaCoCo agent in the profile coverage; declared so that @{argLine} always resolves. -->
     <argLine/>
-    <test.heap>512m</test.heap>
-    <!-- The compiler runs for seconds in most modules, so full optimization costs more than it saves: half of the CPU time. -->
+    <!-- The highest JIT tier of javac and of the tests. Their JVMs end before C2 pays: it would double their CPU time. -->
     <compiler.optimization>1</compiler.optimization>
+    <test.optimization>1</test.optimization>
+    <!-- The server runs with this collector too. A small young generation and huge pages save page faults. -->
+    <test.options>-Xmx512m -Xmn64m -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -XX:TieredStopAtLevel=${test.optimization} -XX:ReservedCodeCacheSize=240m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.options>
+    <!-- The tags of the later tiers of tests; see CONTRIBUTING.md. -->
     <excludedGroups>ci,nightly</excludedGroups>
+    <!-- Random tests repeat the same histories, except in .ci/nightly. -->
+    <synap.seed>1</synap.seed>
+    <!-- Also where Maven itself runs on a JDK 25: else programs that it starts take the java of the PATH. -->
+    <toolchain.jdk.mode>Never</toolchain.jdk.mode>
 
     <version.amqp>5.26.0</version.amqp>
     <version.assertj>3.27.7</version.assertj>
@@ -86,6 +92,7 @@
     <version.re2j>1.8</version.re2j>
     <version.servlet>6.0.0</version.servlet>
     <version.slf4j>2.0.17</version.slf4j>
+    <version.surefire>3.6.1</version.surefire>
     <version.swagger-ui>5.35.1</version.swagger-ui>
     <version.teavm>0.16.0</version.teavm>
     <version.tomcat>10.1.48</version.tomcat>
@@ -500,8 +507,6 @@
             <failOnWarnings>true</failOnWarnings>
             <quiet>true</quiet>
             <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
-            <!-- A build without tests is meant to be quick. -->
-            <skip>${maven.test.skip}</skip>
           </configuration>
           <executions>
             <execution>
@@ -547,12 +552,35 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>${version.surefire}</version>
           <configuration>
-            <!-- The server runs with this collector too. -->
-            <argLine>@{argLine} -Xmx${test.heap} -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
-            <trimStackTrace>false</trimStackTrace>
+            <argLine>@{argLine} ${test.options}</argLine>
+            <systemPropertyVariables>
+              <synap.seed>${synap.seed}</synap.seed>
+            </systemPropertyVariables>
+            <runOrder>alphabetical</runOrder>
           </configuration>
+        </plugin>
+        <!-- For the tests named …IT, which start the packaged server. -->
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-failsafe-plugin</artifactId>
+          <version>${version.surefire}</version>
+          <configuration>
+            <argLine>@{argLine} ${test.options}</argLine>
+            <systemPropertyVariables>
+              <synap.seed>${synap.seed}</synap.seed>
+            </systemPropertyVariables>
+            <runOrder>alphabetical</runOrder>
+          </configuration>
+          <executions>
+            <execution>
+              <goals>
+                <goal>integration-test</goal>
+                <goal>verify</goal>
+              </goals>
+            </execution>
+          </executions>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -563,8 +591,7 @@
         <version>3.3.0</version>
         <configuration>
           <version>[25,26)</version>
-          <!-- Also where Maven itself runs on a JDK 25: else programs that it starts take the java of the PATH. -->
-          <useJdk>Never</useJdk>
+          <useJdk>${toolchain.jdk.mode}</useJdk>
         </configuration>
         <executions>
           <execution>
@@ -581,65 +608,117 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
         <configuration>
-          <fork>true</fork>
           <parameters>true</parameters>
-          <showWarnings>true</showWarnings>
           <compilerArgs>
-            <!-- Without path: the manifest of cron-utils names a jar that it does not bring. -->
-            <arg>-Xlint:all,-processing,-classfile,-serial,-restricted,-path</arg>
-            <arg>-Werror</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.synap -XepOpt:NullAway:JSpecifyMode=true -Xep:MissingSummary:OFF -Xep:StringConcatToTextBlock:OFF</arg>
             <arg>-J-XX:TieredStopAtLevel=${compiler.optimization}</arg>
             <arg>-J-XX:+UseSerialGC</arg>
             <!-- Huge pages save a tenth of the time. Only Linux has the option, and it may be turned off there. -->
             <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
             <arg>-J-XX:+UseTransparentHugePages</arg>
             <arg>-J-Xlog:pagesize=off</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${version.errorprone}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${version.nullaway}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
-    <!-- Adds the tests with the tag "slow". CI switches it on by the variable. -->
+    <!-- Adds the formatter, the compiler's warnings, Error Prone, NullAway, and the tests with the tag ci. -->
     <profile>
-      <id>slow</id>
+      <id>ci</id>
       <activation>
         <property>
-          <name>env.SLOW_TESTS</name>
+          <name>env.CI_PROFILE</name>
         </property>
       </activation>
+      <modules>
+        <module>checks/format</module>
+      </modules>
       <properties>
         <excludedGroups>nightly</excludedGroups>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <!-- The analysers see only what is compiled, so classes of a build without them must go. -->
+              <execution>
+                <id>classes</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.outputDirectory}</directory>
+                    </fileset>
+                    <fileset>
+                      <directory>${project.build.testOutputDirectory}</directory>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <fork>true</fork>
+              <showWarnings>true</showWarnings>
+              <compilerArgs combine.children="append">
+                <!-- Without path: the manifest of cron-utils names a jar that it does not bring. -->
+                <arg>-Xlint:all,-processing,-classfile,-serial,-restricted,-path</arg>
+                <arg>-Werror</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.synap -XepOpt:NullAway:JSpecifyMode=true -Xep:MissingSummary:OFF -Xep:StringConcatToTextBlock:OFF</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${version.errorprone}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${version.nullaway}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
-    <!-- mvn -Pcontainers -pl checks/containers test: what needs a Docker engine. -->
+    <!-- bench/micro/run: measurements of single components, which use the fixtures of the tests. CI compiles them. -->
+    <profile>
+      <id>micro</id>
+      <activation>
+        <property>
+          <name>env.CI_PROFILE</name>
+        </property>
+      </activation>
+      <modules>
+        <module>bench/micro</module>
+      </modules>
+    </profile>
+    <!-- .ci/nightly containers: what needs a Docker engine. -->
     <profile>
       <id>containers</id>
       <modules>

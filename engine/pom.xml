@@ -11,6 +11,11 @@
   <artifactId>synap-engine</artifactId>
   <name>Synap engine</name>
 
+  <properties>
+    <!-- The model tests run hot loops, where C2 pays. -->
+    <test.optimization>4</test.optimization>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.synap</groupId>

@@ -11,6 +11,10 @@
   <artifactId>synap-replication</artifactId>
   <name>Synap replication</name>
 
+  <properties>
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.synap</groupId>

@@ -12,10 +12,7 @@
   <name>Synap server</name>
 
   <properties>
-    <!-- Thousands of tests share one JVM, with their servers, and some read replies of 32 MiB. -->
-    <test.heap>1g</test.heap>
-    <!-- Here the compiler runs for minutes, and no other module needs the second core. -->
-    <compiler.optimization>4</compiler.optimization>
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>
@@ -286,7 +283,43 @@
   </build>
 
   <profiles>
-    <!-- mvn -Pautobahn -pl server -am test -Dtest=AutobahnTest -Dsurefire.failIfNoSpecifiedTests=false -->
+    <profile>
+      <id>ci</id>
+      <activation>
+        <property>
+          <name>env.CI_PROFILE</name>
+        </property>
+      </activation>
+      <properties>
+        <!-- With the analysers, the compiler runs for minutes here. -->
+        <compiler.optimization>4</compiler.optimization>
+      </properties>
+    </profile>
+    <profile>
+      <id>micro</id>
+      <activation>
+        <property>
+          <name>env.CI_PROFILE</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>fixtures</id>
+                <goals>
+                  <goal>test-jar</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- .ci/nightly autobahn -->
     <profile>
       <id>autobahn</id>
       <dependencies>

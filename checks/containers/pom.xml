@@ -42,11 +42,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- There are only tests here, so target/classes does not exist; neither of these may mind. -->
+          <!-- There are only tests here, so target/classes does not exist. -->
           <useIncrementalCompilation>false</useIncrementalCompilation>
-          <compilerArgs combine.children="append">
-            <arg>-Xlint:-path</arg>
-          </compilerArgs>
         </configuration>
       </plugin>
     </plugins>

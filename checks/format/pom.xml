@@ -12,7 +12,7 @@
   <artifactId>synap-format</artifactId>
   <packaging>pom</packaging>
   <name>Synap format check</name>
-  <description>Checks the formatting of all sources in verify; ./format applies it.</description>
+  <description>Checks the formatting of all sources in the profile ci; ./format applies it.</description>
 
   <properties>
     <format.mode>check</format.mode>

@@ -13,6 +13,10 @@
   <name>Synap console and clients</name>
   <description>Runs the tests that are written in TypeScript and Python, where node and python3 are installed.</description>
 
+  <properties>
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.synap</groupId>
@@ -40,25 +44,7 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <!-- There are only tests here, so target/classes does not exist; neither of these may mind. -->
-          <useIncrementalCompilation>false</useIncrementalCompilation>
-          <compilerArgs combine.children="append">
-            <arg>-Xlint:-path</arg>
-          </compilerArgs>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <executions>
-          <!-- The tests start the server's jar, which mvn test does not build. -->
-          <execution>
-            <id>default-test</id>
-            <phase>integration-test</phase>
-          </execution>
-        </executions>
+        <artifactId>maven-failsafe-plugin</artifactId>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -8,8 +8,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
 import java.util.ServiceLoader;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("nightly")
 class MiniLmEncoderTest {
     @Test
     void textsOfOneMeaningAreSimilarWithoutACommonWord() throws ReflectiveOperationException {

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.testcontainers.DockerClientFactory;
@@ -33,8 +34,9 @@ import org.testcontainers.junit.jupiter.Container;
 import org.testcontainers.junit.jupiter.Testcontainers;
 
 /** The cluster of {@code docker/compose.cluster.yaml}, in containers of the image that {@code docker/Dockerfile} builds. */
-@Testcontainers(disabledWithoutDocker = true)
+@Testcontainers
 @Timeout(600)
+@Tag("nightly")
 class ComposeClusterTest {
     private static final String KEY = "key-of-the-administrator";
     private static final Duration WAIT = Duration.ofMinutes(2);

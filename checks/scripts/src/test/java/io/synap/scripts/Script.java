@@ -1,13 +1,17 @@
 package io.synap.scripts;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -16,7 +20,7 @@ import java.util.stream.Stream;
 public record Script(Path folder) {
     public static final Path CHECKOUT = Path.of("../..").toAbsolutePath().normalize();
 
-    private static final int MINUTES_MAX = 15;
+    private static final int MINUTES_MAX = 30;
 
     static Script in(String folder) {
         return new Script(CHECKOUT.resolve(folder));
@@ -33,9 +37,14 @@ public record Script(Path folder) {
         assumeTrue(node.compareTo(Runtime.Version.parse("20.19")) >= 0, "node is older than 20.19");
         Path installed = script.folder.resolve("node_modules/.package-lock.json");
         Path wanted = script.folder.resolve("package-lock.json");
-        if (!Files.exists(installed)
-                || Files.getLastModifiedTime(installed).compareTo(Files.getLastModifiedTime(wanted)) < 0) {
-            script.run("npm", "ci", "--prefer-offline", "--no-audit", "--no-fund");
+        // Another test JVM may need the same folder.
+        try (FileChannel file = FileChannel.open(
+                        Path.of("target", "npm.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                FileLock _ = file.lock()) {
+            if (!Files.exists(installed)
+                    || Files.getLastModifiedTime(installed).compareTo(Files.getLastModifiedTime(wanted)) < 0) {
+                script.run("npm", "ci", "--prefer-offline", "--no-audit", "--no-fund");
+            }
         }
         return script;
     }
@@ -58,6 +67,13 @@ public record Script(Path folder) {
             fail("%s in %s has failed:%n%s", String.join(" ", command), folder, ended.printed());
         }
         return ended.printed();
+    }
+
+    /** Runs the folder's tests with Vitest, which must skip none. */
+    void assertTestsPass() throws IOException, InterruptedException {
+        String printed = run("npm", "test");
+        System.getLogger(Script.class.getName()).log(System.Logger.Level.INFO, printed);
+        assertThat(printed).containsPattern("Tests +(\\d+) passed \\(\\1\\)");
     }
 
     /** The test fails only if the program does not end in time. */

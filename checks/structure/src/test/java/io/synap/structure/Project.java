@@ -41,6 +41,10 @@ final class Project {
         }
     }
 
+    List<Path> files() {
+        return files;
+    }
+
     /** Java sources of all modules, main and test. */
     List<Path> sources() {
         return files.stream()

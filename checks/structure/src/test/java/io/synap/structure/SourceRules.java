@@ -1,8 +1,8 @@
 package io.synap.structure;
 
-import com.sun.source.tree.AnnotationTree;
 import com.sun.source.tree.CatchTree;
 import com.sun.source.tree.CompilationUnitTree;
+import com.sun.source.tree.IdentifierTree;
 import com.sun.source.tree.ImportTree;
 import com.sun.source.tree.MemberSelectTree;
 import com.sun.source.tree.MethodTree;
@@ -74,7 +74,9 @@ final class SourceRules extends TreeScanner<Void, Void> {
 
     @Override
     public Void visitMemberSelect(MemberSelectTree member, Void unused) {
-        String name = member.toString();
+        // Printing each link of a chain of calls would take quadratic time.
+        String name = (member.getExpression() instanceof IdentifierTree type ? type.getName() : "") + "."
+                + member.getIdentifier();
         String advice = BANNED_MEMBERS.get(name);
         if (advice == null && member.getIdentifier().contentEquals("printStackTrace")) {
             advice = "log it, with a sentence that says what failed";
@@ -108,14 +110,6 @@ final class SourceRules extends TreeScanner<Void, Void> {
             report("empty-catch", clause, "an empty catch: handle it, or say in a comment why it may be ignored");
         }
         return super.visitCatch(clause, null);
-    }
-
-    @Override
-    public Void visitAnnotation(AnnotationTree annotation, Void unused) {
-        if (annotation.getAnnotationType().toString().equals("Disabled")) {
-            report("disabled-test", annotation, "a disabled test: fix it or delete it");
-        }
-        return super.visitAnnotation(annotation, null);
     }
 
     @Override

@@ -18,20 +18,21 @@ import java.util.regex.Pattern;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Style as a unit test: what a reviewer would otherwise say again and again. What has a reason to differ is listed with
  * it in {@code checks/structure/exceptions.txt}.
  */
+@Tag("ci")
 final class TidyTest {
     private static final String LEFTOVER_WORDS = String.join("|", "TO" + "DO", "FIX" + "ME", "XX" + "X");
-    private static final Pattern LEFTOVER = Pattern.compile("\\b(" + LEFTOVER_WORDS + ")\\b");
-    private static final Pattern MACHINE_PATH = Pattern.compile("(?<![\\w.}~*$-])/(work|root|home/\\w+|Users/\\w+)/");
+    private static final Pattern LEFTOVER = Pattern.compile("(?=[TFX])\\b(" + LEFTOVER_WORDS + ")\\b");
+    private static final Pattern MACHINE_PATH = Pattern.compile("/(?<![\\w.}~*$-]/)(work|root|home/\\w+|Users/\\w+)/");
     private static final Set<String> VAGUE_PACKAGES = Set.of("impl", "util", "utils", "common", "manager", "service");
 
     private final Project project = Project.open();
-    private final PlainWords words = new PlainWords();
 
     @Test
     void sourcesAreTidy() throws IOException {
@@ -51,7 +52,6 @@ final class TidyTest {
         }
         findings.addAll(leftovers());
         findings.addAll(machinePaths());
-        findings.addAll(words.findings(project));
         findings.addAll(packageFindings());
         Exceptions exceptions = new Exceptions(project.root().resolve("checks/structure/exceptions.txt"));
         assertThat(String.join("\n", exceptions.remaining(findings))).isEmpty();

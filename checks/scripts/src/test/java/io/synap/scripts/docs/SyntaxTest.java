@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -81,6 +82,7 @@ final class SyntaxTest {
     }
 
     @Test
+    @Tag("ci")
     void pythonParses() throws IOException {
         Script.require("python3");
         write(blocksAnd("python", "print(1"), block -> block.is("python") ? block.text() : "");

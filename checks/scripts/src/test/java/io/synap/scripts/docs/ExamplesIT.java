@@ -34,7 +34,7 @@ import org.junit.jupiter.api.TestInstance;
  */
 @Tag("ci")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class ExamplesTest {
+final class ExamplesIT {
     /** The recipe of the outage needs the package, so {@code packages/test outage} runs it. */
     private static final Pattern RUN =
             Pattern.compile("docs/(recipes/(?!outage)|moving-from-|client-typescript|client-python).*");

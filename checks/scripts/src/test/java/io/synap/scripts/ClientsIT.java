@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-final class ClientsTest {
+@Tag("ci")
+final class ClientsIT {
     @Test
-    @Tag("ci")
     void typeScriptClientWorks() throws Exception {
-        assertThat(Script.withNode("clients/typescript").run("npm", "test")).containsPattern("Tests +\\d+ passed");
+        Script.withNode("clients/typescript").assertTestsPass();
     }
 
     @Test
@@ -24,10 +24,11 @@ final class ClientsTest {
     }
 
     @Test
-    @Tag("ci")
     void pythonClientWorks() throws Exception {
         Script.require("python3");
 
-        assertThat(Script.in("clients/python").run("python3", "-m", "unittest")).containsPattern("Ran [1-9]\\d* tests");
+        assertThat(Script.in("clients/python").run("python3", "-m", "unittest"))
+                .containsPattern("Ran [1-9]\\d* tests")
+                .doesNotContain("skipped=");
     }
 }

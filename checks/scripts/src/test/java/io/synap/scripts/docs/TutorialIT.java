@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Types every command of the README and docs/tutorial.md from top to bottom, and compares what is printed. */
 @Tag("ci")
-final class TutorialTest {
+final class TutorialIT {
     private static final String RESTART = "start it again";
 
     @Test

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Loses two members of three, types the runbook, and lets a former member return. */
 @Tag("nightly")
-final class LostMajorityTest {
+final class LostMajorityIT {
     private static final List<String> NAMES = List.of("n1", "n2", "n3");
     private static final Pattern START = Pattern.compile("\\./synap server --config (n\\d)\\.yml &");
 

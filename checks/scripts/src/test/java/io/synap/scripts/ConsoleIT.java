@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class ConsoleTest {
+final class ConsoleIT {
     private static final Path BUNDLE =
             Script.CHECKOUT.resolve("server/src/main/resources/io/synap/server/http/console");
 
@@ -37,6 +37,7 @@ final class ConsoleTest {
     }
 
     @Test
+    @Tag("ci")
     void bundleIsThatOfTheSources(@TempDir Path built) throws Exception {
         Script.withNode("console").run("npm", "run", "build", "--", "--outDir", built.toString());
 
@@ -59,6 +60,6 @@ final class ConsoleTest {
     void pagesWorkInABrowser() throws Exception {
         Script.require("chromium");
 
-        assertThat(Script.withNode("console").run("npm", "test")).containsPattern("Tests +\\d+ passed");
+        Script.withNode("console").assertTestsPass();
     }
 }

@@ -1,0 +1,19 @@
+name: Set up
+description: Installs what the scripts in .ci expect on a machine.
+
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-java@v5
+      with:
+        distribution: temurin
+        java-version: 25
+        cache: maven
+
+    - uses: actions/setup-node@v5
+      with:
+        node-version: 20
+
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
