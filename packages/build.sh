@@ -8,6 +8,11 @@ run_build() {
     build again "$modules"
 }
 
+run_test() {
+    load test
+    test_one "$@"
+}
+
 run_bench() {
     # The guard would call a change harmless that its build does not contain.
     if [[ ${1:-} == guard ]] && is_built && [[ -n $(newer_source) ]]; then
@@ -29,7 +34,8 @@ run_package() {
     make_packages "$@"
 }
 
-# Builds modules $2, and the start-up caches if the server is among them; with $1 missing only what is not built yet.
+# Builds modules $2; with $1 missing only what is not built yet. If the server is among them, it makes the start-up caches:
+# at once, with $3 later in the background, with $3 never not at all.
 # Two launchers at once build one after the other.
 build() {
     [[ -w $home && (! -e $home/target || -w $home/target) ]] ||
@@ -46,28 +52,43 @@ build() {
             esac
         fi
         run_maven "$2"
-        [[ $2 == server* && ${SYNAP_AOT:-on} != off ]] || return 0
+        [[ $2 == server* && ${SYNAP_AOT:-on} != off && ${3:-} != never ]] || return 0
         load start-up-cache
-        note "making the start-up caches …"
-        make_start_up_caches || note "going on without start-up caches"
+        # The trial servers get SYNAP_JAVA_OPTS too, which may name a port or a file.
+        if [[ ${3:-} == later && -z ${SYNAP_JAVA_OPTS:-} ]]; then
+            note "the start-up caches for later starts are made in the background"
+            # It inherits the lock, so the next build waits for it. In a process group of its own it outlives Ctrl-C.
+            set -m
+            nice bash "$home/synap" aot </dev/null >"$home/target/start-up-caches.log" 2>&1 &
+        else
+            note "making the start-up caches …"
+            make_start_up_caches || note "going on without start-up caches"
+        fi
     ) 9>"$home/target/build.lock"
 }
 
 run_maven() {
-    command -v mvn >/dev/null || fail "Synap is not built yet, and there is no Maven to build it." \
-        "Install Maven 3.8 or later: apt install maven, brew install maven, or sdk install maven."
     note "building with Maven; the first time it downloads libraries and takes a minute or more …"
-    (
-        # A JDK that Maven can compile with; otherwise Maven looks for one itself.
-        find_java_version "$java_home"
-        if [[ -x $java_home/bin/javac && $java_version == "$jdk_wanted" ]]; then
-            export JAVA_HOME=$java_home MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"
-        fi
-        cd "$home"
-        mvn -pl "$1" -am -Dmaven.test.skip=true package 2>&1 | show_progress
-    ) || fail "the build failed; its errors are above."
+    # This build compiles no tests, and after it ./synap test cannot tell what has changed.
+    load test
+    delete_stale_classes
+    maven -pl "$1" -am -Dmaven.test.skip -Dprotobuf.skip -Dmaven.source.skip -Dmaven.javadoc.skip package 2>&1 | show_progress ||
+        fail "the build failed; its errors are above."
     is_built || fail "Maven succeeded, but $server_jar is missing."
 }
+
+maven() (
+    command -v mvn >/dev/null || fail "there is no Maven to build Synap." \
+        "Install Maven 3.8 or later: apt install maven, brew install maven, or sdk install maven."
+    # On this JDK Maven compiles all modules in its own JVM; otherwise it looks for one, and starts javac for each.
+    find_java_version "$java_home"
+    if [[ -x $java_home/bin/javac && $java_version == "$jdk_wanted" ]]; then
+        export JAVA_HOME=$java_home
+        export MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${MAVEN_OPTS:-}"
+        set -- -Dtoolchain.jdk.mode=IfMatch "$@"
+    fi
+    cd "$home" && mvn -P'!ci,!micro' "$@"
+)
 
 # Of all that Maven prints, shows the name of each module and what is wrong.
 show_progress() {

@@ -12,19 +12,28 @@ make_start_up_caches() {
     [[ -w $program ]] || fail "no permission to write the start-up caches into $program"
     choose_jvm_flags
     rm -f "$cache" "$commands"
+    # What an interrupted run has left.
+    find "$program" -maxdepth 1 -name '*.aot.[0-9]*' -mmin +30 -delete
     folder=$(mktemp -d)
+    : >"$folder/began"
     trial "$folder" fill &&
-        trial "$folder" exercise -XX:AOTCacheOutput="$cache" &&
+        trial "$folder" exercise -XX:AOTCacheOutput="$cache.$$" &&
         trial "$folder" exercise_commands || status=1
-    [[ -s $cache && -s $commands ]] || status=1
-    if ((status != 0)); then
+    [[ -s $cache.$$ && -s $commands.$$ ]] || status=1
+    if [[ $server_jar -nt $folder/began ]]; then
+        note "no start-up cache was made, because the build has changed meanwhile"
+        status=1
+    elif ((status != 0)); then
         note "no start-up cache could be made; the trial server said:"
         grep -vE '^(Launching child|Picked up|Reading AOT|AOTCache|Removed temporary)' "$folder/out" | tail -n 5 >&2 || true
-        rm -f "$cache" "$commands"
+    else
+        # A program may start at any time, so it must find a whole cache or none.
+        name_jdk
+        printf '%s\n' "$jdk_name" | tee "$cache.jdk" >"$commands.jdk"
+        mv "$cache.$$" "$cache"
+        mv "$commands.$$" "$commands"
     fi
-    name_jdk
-    printf '%s\n' "$jdk_name" | tee "$cache.jdk" >"$commands.jdk"
-    rm -rf "$folder"
+    rm -rf "$folder" "$cache.$$" "$commands.$$"
     return "$status"
 }
 
@@ -44,14 +53,14 @@ trial() {
             --config "$folder/config.yml" --data "$folder/data" --http-port 0 --resp-port 0 --set replication.port=0
     ) >"$folder/out" 2>&1 9>&- &
     pid=$!
-    wait_until 30 ready_or_gone "$folder/out" "$pid" || true
+    wait_until 180 ready_or_gone "$folder/out" "$pid" || true
     if ready=$(grep '^ready' "$folder/out") && [[ $ready =~ http=[^\ ]*:([0-9]+)\ resp=[^\ ]*:([0-9]+) ]]; then
         "$work" "${BASH_REMATCH[1]}" "${BASH_REMATCH[2]}" >/dev/null 2>&1 || status=1
     else
         status=1
     fi
     kill -TERM "$pid" 2>/dev/null || true
-    wait_until 30 gone "$pid" || kill -KILL "$pid" 2>/dev/null || true
+    wait_until 180 gone "$pid" || kill -KILL "$pid" 2>/dev/null || true
     wait "$pid" 2>/dev/null || true
     return "$status"
 }
@@ -83,7 +92,7 @@ fill() {
             seq -f "SET key:%012.0f $value" 90001 100000
             printf 'QUIT\n'
         } >&3
-        wait_until 15 gone "$reader" || kill "$reader"
+        wait_until 180 gone "$reader" || kill "$reader"
         wait "$reader"
     )
 }
@@ -132,7 +141,7 @@ exercise() {
 exercise_commands() {
     # shellcheck disable=SC2086
     SYNAP_SERVER=127.0.0.1:$1 SYNAP_RESP=127.0.0.1:$2 SYNAP_TTY='' "$java_home/bin/java" "${jvm_flags[@]}" \
-        ${SYNAP_JAVA_OPTS:-} -XX:AOTCacheOutput="$program/synap-commands.aot" -cp "$server_jar" \
+        ${SYNAP_JAVA_OPTS:-} -XX:AOTCacheOutput="$program/synap-commands.aot.$$" -cp "$server_jar" \
         io.synap.server.SynapMain shell <<'COMMANDS' || true
 kv set trial value --ttl 60s
 kv get trial
