@@ -67,8 +67,9 @@ final class StoreJars {
         Map<Path, List<Item>> jars = new LinkedHashMap<>();
         for (Path folder : List.of(from, from.resolve("lib"))) {
             try (Stream<Path> files = Files.list(folder)) {
-                for (Path jar :
-                        files.filter(file -> file.toString().endsWith(".jar")).toList()) {
+                for (Path jar : files.filter(file -> file.toString().endsWith(".jar")
+                                && !file.toString().endsWith("-tests.jar"))
+                        .toList()) {
                     jars.put(Path.of(arguments[1]).resolve(from.relativize(jar)), read(jar));
                 }
             }
