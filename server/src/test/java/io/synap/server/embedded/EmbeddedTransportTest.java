@@ -299,6 +299,8 @@ class EmbeddedTransportTest {
 
     @Test
     void closingTheServerEndsItsClients() throws Exception {
+        // The shared servers of other tests have such threads too.
+        var before = Thread.getAllStackTraces().keySet();
         SynapServer server = server();
         SynapClient client = client(server);
         command(client, "queue.create", with("queue", "jobs"));
@@ -311,7 +313,7 @@ class EmbeddedTransportTest {
                 .isTrue();
         client.close();
         Eventually.until(() -> Thread.getAllStackTraces().keySet().stream()
-                .noneMatch(thread -> thread.getName().equals("synap-embedded")));
+                .noneMatch(thread -> thread.getName().equals("synap-embedded") && !before.contains(thread)));
         assertThatThrownBy(server::transport).isInstanceOf(IllegalStateException.class);
     }
 

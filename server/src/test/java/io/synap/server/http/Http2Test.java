@@ -66,7 +66,7 @@ class Http2Test {
     private static Certificates certificates;
 
     private HttpClient http;
-    private int port = server.port();
+    private int port;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
@@ -92,6 +92,7 @@ class Http2Test {
 
     @BeforeEach
     void connect() throws IOException {
+        port = server.port();
         http = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_2)
                 .sslContext(trusting.context())

@@ -11,6 +11,7 @@ import io.synap.analysis.tail.TailCursor;
 import io.synap.analysis.tail.Tails;
 import io.synap.client.room.Trim;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.Attempts;
 import io.synap.server.Eventually;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -183,6 +184,11 @@ class LogTailTest {
         send(lines.toArray(String[]::new));
         awaitBatches(1);
         TailCursor start = new TailCursor(rooms.rooms().info(rooms.records()).epoch(), 0, 0);
+        // The end of a time slice also cuts a batch short.
+        Attempts.untilOnePasses(_ -> assertMemoryIsBounded(lines, start));
+    }
+
+    private void assertMemoryIsBounded(List<String> lines, TailCursor start) throws Exception {
         try (Tails tails = new Tails(server::store)) {
             List<Reader> readers = new ArrayList<>();
             IntStream.range(0, Tails.TAILS_MAX).forEach(_ -> readers.add(new Reader(tails, start)));

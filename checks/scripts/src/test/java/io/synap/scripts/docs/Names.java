@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /** The routes, commands, options and settings that a server has, to compare code blocks with. Immutable. */
 final class Names {
     private static final YAMLMapper YAML = new YAMLMapper();
-    private static final Pattern OF_THE_LAUNCHER = Pattern.compile("(aot|bench|build|package)\\b");
+    private static final Pattern OF_THE_LAUNCHER = Pattern.compile("(aot|bench|build|package|test)\\b");
 
     private final Pattern routes;
     private final Set<String> commands;
