@@ -23,6 +23,7 @@ import io.synap.client.room.RoomSettings;
 import io.synap.client.room.TopicInfo;
 import io.synap.client.room.Trim;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.server.Eventually;
 import io.synap.server.lifecycle.ProgramServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -200,6 +201,8 @@ final class RoomClientTest {
         rooms.getOrCreate("effects");
         rooms.publish("causes", NewEvent.of("paid").correlationId("chain-1"));
         RoomEvent<String> cause = rooms.get("causes", 0);
+        // Events of different rooms within one millisecond have no order.
+        Eventually.until(() -> Instant.now().isAfter(cause.timestamp().plusMillis(10)));
         rooms.publish("effects", NewEvent.of("{\"sent\":1}").header("h", "1").causedBy(cause));
 
         assertThat(rooms.correlated("chain-1").map(RoomEvent::value)).containsExactly("paid", "{\"sent\":1}");
