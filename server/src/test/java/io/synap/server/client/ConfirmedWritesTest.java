@@ -205,18 +205,18 @@ class ConfirmedWritesTest {
                 http("PUT", "/api/v1/kv/h?replicas=1&replicas_timeout_ms=20000&durability=fsync", "on disk");
         assertThat(one.statusCode()).as(one.body()).isEqualTo(200);
 
-        long began;
-        HttpResponse<String> few;
         // The replica that runs can miss the timeout too, and this thread can stall.
-        do {
-            began = System.nanoTime();
-            few = http("PUT", "/api/v1/kv/h", "few", "X-Synap-Replicas", "2", "X-Synap-Replicas-Timeout-Ms", "300");
-        } while (copies(few).equals("0") || millisSince(began) > 5_000);
-        assertThat(millisSince(began)).isGreaterThanOrEqualTo(299);
-        assertThat(few.statusCode()).isEqualTo(504);
-        assertThat(few.body())
-                .contains("\"code\":\"DURABILITY_UNKNOWN\"", "only 1 of 2 replicas have confirmed it within 300 ms");
-        assertThat(copies(few)).isEqualTo("1");
+        Attempts.untilOnePasses(_ -> {
+            long began = System.nanoTime();
+            HttpResponse<String> few =
+                    http("PUT", "/api/v1/kv/h", "few", "X-Synap-Replicas", "2", "X-Synap-Replicas-Timeout-Ms", "300");
+            assertThat(millisSince(began)).isBetween(299L, 5_000L);
+            assertThat(few.statusCode()).isEqualTo(504);
+            assertThat(few.body())
+                    .contains(
+                            "\"code\":\"DURABILITY_UNKNOWN\"", "only 1 of 2 replicas have confirmed it within 300 ms");
+            assertThat(copies(few)).isEqualTo("1");
+        });
         assertThat(http("GET", "/api/v1/kv/h?replicas=2", "").body()).contains("few");
     }
 

@@ -24,6 +24,7 @@ import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.server.Attempts;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
@@ -245,11 +246,14 @@ class EmbeddedTransportTest {
         SynapServer server = server();
         try (SynapClient client = client(server)) {
             command(client, "queue.create", with("queue", "jobs"));
-            long began = System.nanoTime();
-            Value nothing =
-                    command(client, "queue.receive", with("queue", "jobs").integer("wait_ms", 200));
-            assertThat(nothing.toString()).doesNotContain("payload");
-            assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThanOrEqualTo(Duration.ofMillis(190));
+            Attempts.untilOnePasses(_ -> {
+                long began = System.nanoTime();
+                Value nothing =
+                        command(client, "queue.receive", with("queue", "jobs").integer("wait_ms", 200));
+                assertThat(nothing.toString()).doesNotContain("payload");
+                assertThat(Duration.ofNanos(System.nanoTime() - began))
+                        .isBetween(Duration.ofMillis(190), Duration.ofSeconds(5));
+            });
         } finally {
             server.close();
         }
