@@ -330,7 +330,7 @@ final class AccountServerTest {
     }
 
     private String httpPort() {
-        return server.describe().replaceFirst(".*http=127\\.0\\.0\\.1:(\\d+).*", "$1");
+        return Integer.toString(TestServer.httpPort(server));
     }
 
     private static String basic(String user, String password) {

@@ -67,7 +67,7 @@ public final class ProgramServer implements AutoCloseable {
     }
 
     public int httpPort() {
-        return Integer.parseInt(httpAddress().replaceFirst(".*:", ""));
+        return TestServer.httpPort(server());
     }
 
     public String httpAddress() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.synap.replication.clock.KeptTime;
 import io.synap.server.config.SynapConfig;
 import java.io.IOException;
 import java.net.URI;
@@ -167,7 +168,7 @@ class ReleasedTest {
         }
         // Until the machine that made the record reboots, the server would take the earlier clock for a step of the
         // wall clock.
-        Files.deleteIfExists(data.resolve("CLOCK"));
+        Files.deleteIfExists(data.resolve(KeptTime.NAME));
         // An archive knows seconds only, and the clock must not be behind what it timed.
         Clock clock = Clock.offset(Clock.systemUTC(), Duration.between(Instant.now(), stored.plusSeconds(1)));
         return TestServer.start(config(version, data), clock);

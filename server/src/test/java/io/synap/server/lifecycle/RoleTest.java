@@ -133,7 +133,7 @@ final class RoleTest {
                         }
                     }
                 }
-                String http = "127.0.0.1:" + server.describe().replaceFirst(".*http=127.0.0.1:(\\d+).*", "$1");
+                String http = TestServer.httpAddress(server);
                 try (SynapClient remote = SynapClient.connect(http);
                         SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
                     for (SynapClient client : List.of(remote, embedded)) {

@@ -40,8 +40,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -97,10 +95,7 @@ class TlsTest {
     }
 
     private int httpPort() {
-        Matcher found =
-                Pattern.compile("http=\\S+:(\\d+)").matcher(started.getLast().describe());
-        assertThat(found.find()).isTrue();
-        return Integer.parseInt(found.group(1));
+        return TestServer.httpPort(started.getLast());
     }
 
     private TlsFiles trusting() {
