@@ -79,6 +79,10 @@ final class RespLink implements AutoCloseable {
     int bulk() throws IOException {
         byte type = next();
         int length = Math.toIntExact(number(type));
+        if (type == '_') {
+            // Infinispan answers with the null of RESP3.
+            return -1;
+        }
         require(type == '$', type);
         if (length >= 0) {
             fill(length + 2);
