@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -94,12 +95,21 @@ class TracedRequestsTest {
 
     /** The span of this name, which ends just after its reply. */
     private static SpanData span(String name) {
-        Eventually.until(() -> exported.getFinishedSpanItems().stream()
-                .anyMatch(each -> each.getName().equals(name)));
+        return span(each -> each.getName().equals(name));
+    }
+
+    private static SpanData span(Predicate<SpanData> wanted) {
+        Eventually.until(() -> exported.getFinishedSpanItems().stream().anyMatch(wanted));
         return exported.getFinishedSpanItems().stream()
-                .filter(each -> each.getName().equals(name))
+                .filter(wanted)
                 .findFirst()
                 .orElseThrow();
+    }
+
+    /** The span of another request can end during this test. */
+    private static SpanData syncOf(SpanData parent) {
+        return span(each ->
+                each.getName().equals("log sync") && each.getParentSpanId().equals(parent.getSpanId()));
     }
 
     @Test
@@ -110,8 +120,7 @@ class TracedRequestsTest {
         assertThat(request.getParentSpanId()).isEqualTo(PARENT);
         assertThat(request.getKind()).isEqualTo(SpanKind.SERVER);
         assertThat(request.toString()).doesNotContain("secret-name").contains("kv.set", "http.response.status_code");
-        SpanData sync = span("log sync");
-        assertThat(sync.getParentSpanId()).isEqualTo(request.getSpanId());
+        SpanData sync = syncOf(request);
         assertThat(sync.getStartEpochNanos()).isGreaterThanOrEqualTo(request.getStartEpochNanos());
         assertThat(sync.getEndEpochNanos()).isLessThanOrEqualTo(request.getEndEpochNanos());
     }
@@ -169,7 +178,7 @@ class TracedRequestsTest {
             client.kv().set("a", "1").toCompletableFuture().join();
         }
         SpanData command = span("kv.set");
-        assertThat(span("log sync").getParentSpanId()).isEqualTo(command.getSpanId());
+        assertThat(syncOf(command).getTraceId()).isEqualTo(command.getTraceId());
     }
 
     @Test
@@ -230,6 +239,6 @@ class TracedRequestsTest {
         }
         SpanData batch = span("batch");
         assertThat(batch.toString()).contains("synap.commands=10");
-        assertThat(span("log sync").getParentSpanId()).isEqualTo(batch.getSpanId());
+        assertThat(syncOf(batch).getTraceId()).isEqualTo(batch.getTraceId());
     }
 }

@@ -345,7 +345,6 @@ class OneClusterTest {
 
     @Test
     @Order(Integer.MAX_VALUE - 1)
-    @Tag("nightly")
     void groupThatLetsEverybodyInServesNobody(@TempDir Path empty) throws IOException {
         groups.authorize(ADMIN);
         groups.stop(2);
