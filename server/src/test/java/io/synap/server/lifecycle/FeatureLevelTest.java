@@ -2,8 +2,10 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.synap.server.Eventually;
+import io.synap.server.LateMajority;
 import io.synap.server.account.NodeAccounts;
 import io.synap.server.node.FeatureLevel;
 import java.io.IOException;
@@ -30,6 +32,7 @@ class FeatureLevelTest {
 
     @Test
     void aLevelThatIsNotUnderstoodStopsTheServer() throws IOException {
+        assumeFalse(LateMajority.EVERYWHERE, "with a late majority no use raises the level");
         SynapServer server = start();
         FeatureLevel level = server.storage().node().featureLevel();
         assertThat(level.get()).isEqualTo(1);

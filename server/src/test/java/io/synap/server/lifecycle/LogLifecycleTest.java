@@ -1,9 +1,11 @@
 package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.synap.analysis.store.LogCounters;
 import io.synap.server.Eventually;
+import io.synap.server.LateMajority;
 import io.synap.server.logs.LogServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,6 +48,7 @@ class LogLifecycleTest {
 
     @Test
     void aReplicaReadsAndTakesOverWhenItIsPromoted() throws IOException {
+        assumeFalse(LateMajority.EVERYWHERE, "with a late majority no write waits for replicas");
         try (LogServer primary = start("primary", "logs.worker_threads=0");
                 ProgramServer replica = new ProgramServer(folder.resolve("replica"), "resp.enabled=false")) {
             int port = primary.get("/api/v1/replication").ok().path("port").asInt();

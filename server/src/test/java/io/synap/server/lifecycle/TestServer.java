@@ -9,6 +9,7 @@ import io.synap.server.command.AccessControl;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.node.FeatureLevel;
 import io.synap.server.node.Node;
 import io.synap.server.node.Role;
 import java.io.IOException;
@@ -65,7 +66,9 @@ public final class TestServer {
     static SynapServer start(LoadedConfig loaded, Clock clock, List<AccessControl.Rule> rules, TracingWiring tracing)
             throws IOException {
         SynapConfig config = loaded.config();
+        // The time of a cluster does not follow a clock that a test sets.
         if (!LateMajority.EVERYWHERE
+                || !clock.equals(Clock.systemUTC())
                 || config.cluster().enabled()
                 || config.replication().follow().isPresent()) {
             return SynapServer.start(loaded, clock, rules, tracing);
@@ -107,6 +110,7 @@ public final class TestServer {
                         restart.run();
                     }));
                     LateMajority majority = LateMajority.lead(log, entriesMax.getAsInt(), agreed);
+                    node.featureLevel().confirm(FeatureLevel.MAX);
                     node.become(Role.PRIMARY);
                     return majority;
                 });
