@@ -101,6 +101,11 @@ public final class Engine implements StateMachine, AutoCloseable {
         return pool.reservedBytes();
     }
 
+    /** The size of the large values that were removed, and that readers still use. From any thread. */
+    public long retainedBytes() {
+        return pool.retainedBytes();
+    }
+
     /** The number of keys in all shards. */
     public long keyCount() {
         long sum = 0;

@@ -50,8 +50,6 @@ public final class ShardLock {
     /** How often the holder has taken the lock again, or {@link #VISITED}. */
     private int depth;
 
-    private volatile long longSinceNanos;
-
     public void lock() {
         var _ = lockUnless(Integer.MAX_VALUE);
     }
@@ -96,13 +94,8 @@ public final class ShardLock {
         STATE.setRelease(this, FREE);
     }
 
-    /**
-     * The holder keeps the lock, but does not use the shard until {@link #resume}.
-     *
-     * @param sinceNanos when it has first paused
-     */
-    public void pause(long sinceNanos) {
-        longSinceNanos = sinceNanos;
+    /** The holder keeps the lock, but does not use the shard until {@link #resume}. */
+    public void pause() {
         holder = 0;
         STATE.setRelease(this, PAUSED);
     }
@@ -117,11 +110,6 @@ public final class ShardLock {
 
     public boolean isHeldLong() {
         return (int) STATE.getAcquire(this) >= LONG;
-    }
-
-    /** When the last long holder has started, by {@link System#nanoTime}. */
-    public long longSinceNanos() {
-        return longSinceNanos;
     }
 
     private boolean lockContended(int kind, boolean visits) {

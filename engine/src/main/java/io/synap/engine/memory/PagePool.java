@@ -41,6 +41,10 @@ public final class PagePool implements AutoCloseable {
         return reservedBytes;
     }
 
+    public long retainedBytes() {
+        return leftBytes.get();
+    }
+
     /** Allocates one page, or two adjacent ones. The content is undefined. */
     public synchronized long allocate(int pages) {
         for (int i = open.size() - 1; i >= 0; i--) {

@@ -2,6 +2,8 @@ package io.synap.protocol.memory;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.ref.Cleaner;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A growable piece of native memory for temporary data. Confined to its owner. Growing moves the content, so read the
@@ -9,13 +11,34 @@ import java.lang.foreign.MemorySegment;
  */
 public final class NativeBuffer {
     private static final int BYTES_MIN = 256;
+    private final boolean isCounted;
     private MemorySegment segment;
+
+    /** Frees the memory that an uncounted buffer uses in place of its segment. */
+    private Cleaner.@Nullable Cleanable grown;
     // Those of the segment, whose methods are too slow for a writer of single fields.
     private long address;
     private long capacity;
 
+    private static final class Cleaning {
+        static final Cleaner CLEANER = Cleaner.create();
+    }
+
     public NativeBuffer(int initialBytes) {
+        this(initialBytes, true);
+    }
+
+    private NativeBuffer(int initialBytes, boolean isCounted) {
+        this.isCounted = isCounted;
         segment = allocate(Math.max(BYTES_MIN, initialBytes));
+    }
+
+    /**
+     * A buffer whose growth does not count as direct memory of the JVM, so that full socket buffers cannot fail it. Its owner must limit
+     * it, and shrink it after use.
+     */
+    public static NativeBuffer uncounted(int initialBytes) {
+        return new NativeBuffer(initialBytes, false);
     }
 
     public long address() {
@@ -36,15 +59,36 @@ public final class NativeBuffer {
 
     /** Frees the memory if a large request made the buffer larger than this. */
     public void shrinkTo(int bytes) {
-        if (capacity > bytes) {
+        if (capacity <= bytes) {
+            return;
+        }
+        if (isCounted) {
             segment = allocate(Math.max(BYTES_MIN, bytes));
+        } else {
+            use(segment.address(), segment.byteSize(), null);
         }
     }
 
     private void grow(long bytes, long keep) {
-        MemorySegment larger = allocate(Math.max(bytes, capacity * 2));
-        MemorySegment.copy(segment, 0, larger, 0, keep);
-        segment = larger;
+        long size = Math.max(bytes, capacity * 2);
+        if (isCounted) {
+            MemorySegment larger = allocate(size);
+            MemorySegment.copy(segment, 0, larger, 0, keep);
+            segment = larger;
+        } else {
+            long larger = NativeHeap.resize(0, size);
+            Memory.copy(address, larger, keep);
+            use(larger, size, Cleaning.CLEANER.register(this, () -> NativeHeap.free(larger)));
+        }
+    }
+
+    private void use(long block, long bytes, Cleaner.@Nullable Cleanable free) {
+        if (grown != null) {
+            grown.clean();
+        }
+        grown = free;
+        address = block;
+        capacity = bytes;
     }
 
     private MemorySegment allocate(long bytes) {

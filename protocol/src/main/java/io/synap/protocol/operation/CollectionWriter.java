@@ -1,6 +1,7 @@
 package io.synap.protocol.operation;
 
 import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.NativeBuffer;
 
 /**
  * Writes the operations on hashes, lists, sets and sorted sets. Confined to its owner, which reuses it. Start with a verb, add the items,
@@ -45,7 +46,7 @@ public final class CollectionWriter {
     /** The length of the body before its items. */
     public static final int HEAD_BYTES = 3;
 
-    private final OperationWriter out = new OperationWriter();
+    private final OperationWriter out = new OperationWriter(NativeBuffer.uncounted(4 * 1024));
 
     /** The type in an operation of the type {@link OperationType#COLLECTION}. */
     public static ValueType type(long operation) {

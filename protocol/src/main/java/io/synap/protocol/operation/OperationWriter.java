@@ -13,10 +13,18 @@ import java.lang.ref.Reference;
 public final class OperationWriter {
     private static final int KEPT_BYTES_MAX = 1 << 20;
 
-    private final NativeBuffer buffer = new NativeBuffer(4 * 1024);
+    private final NativeBuffer buffer;
     private long base;
     private long used;
     private long body;
+
+    public OperationWriter() {
+        this(new NativeBuffer(4 * 1024));
+    }
+
+    OperationWriter(NativeBuffer buffer) {
+        this.buffer = buffer;
+    }
 
     /** Starts an operation on a name in native memory. */
     public OperationWriter begin(byte type, int flags, long name, int nameLength, long deadline, long argument) {

@@ -24,6 +24,9 @@ public final class RespParser {
         HELD
     }
 
+    /** A length that Redis refuses too has exactly its error. */
+    private static final int REDIS_BULK_BYTES_MAX = 512 << 20;
+
     private static final int SHORT_LINE_BYTES_MAX = "$99\r\n".length();
 
     private final RespLimits limits;
@@ -127,7 +130,7 @@ public final class RespParser {
             position = lineEnd + 2;
         }
         if (count > limits.argumentsMax()) {
-            throw malformed("invalid multibulk length");
+            throw malformed("invalid multibulk length" + (count <= Integer.MAX_VALUE ? " (limits.arguments_max)" : ""));
         }
         argumentsLeft = (int) Math.max(0, count);
         state = State.BULK_LENGTH;
@@ -150,7 +153,8 @@ public final class RespParser {
             position = lineEnd + 2;
         }
         if (length < 0 || length > limits.bulkBytesMax()) {
-            throw malformed("invalid bulk length");
+            throw malformed("invalid bulk length"
+                    + (length > 0 && length <= REDIS_BULK_BYTES_MAX ? " (limits.value_bytes_max)" : ""));
         }
         bulkLength = (int) length;
         state = State.BULK;

@@ -65,11 +65,11 @@ class RespParserTest {
 
     @Test
     void errorsForLimitsHaveTheWordingOfRedis() {
-        refuses("*1048577\r\n", "invalid multibulk length");
+        refuses("*1048577\r\n", "invalid multibulk length (limits.arguments_max)");
         refuses("*abc\r\n", "invalid multibulk length");
         refuses("*99999999999999999999\r\n", "invalid multibulk length");
         refuses("*1\r\n$-1\r\n", "invalid bulk length");
-        refuses("*1\r\n$1048577\r\n", "invalid bulk length");
+        refuses("*1\r\n$1048577\r\n", "invalid bulk length (limits.value_bytes_max)");
         refuses("*1\r\n$abc\r\n", "invalid bulk length");
         refuses("*1\r\n:3\r\n", "expected '$', got ':'");
         refuses("*2\r\n$1\r\na\r\n*1\r\n", "expected '$', got '*'");

@@ -1,6 +1,7 @@
 package io.synap.replication.files;
 
 import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.NativeHeap;
 
 /** A growable range of native memory, initially zero. Confined to one thread at a time. */
 public final class NativeBuffer implements AutoCloseable {

@@ -1,39 +1,41 @@
 package io.synap.replication.log;
 
 import io.synap.protocol.memory.Memory;
-import java.util.Arrays;
+import io.synap.protocol.memory.NativeBuffer;
+import java.util.Objects;
 
 /**
  * Combines operations on several shards into one record, so that after a crash either all or none of them exist.
  * Confined to one thread; reusable. The operations' memory must stay valid until the append.
  */
 public final class RecordBuilder {
+    // An entry has the part, the address of the operation, and its length. There can be millions, so they are off the
+    // heap.
+    private static final int OPERATION = 8;
+    private static final int LENGTH = 16;
+    private static final long ENTRY_BYTES = 24;
+    private static final int KEPT_BYTES_MAX = 96 * 1024;
+
+    private final NativeBuffer entries = NativeBuffer.uncounted(0);
     private long time;
     private int count;
     private long bytes;
-    private long[] parts = new long[8];
-    private long[] operations = new long[8];
-    private int[] lengths = new int[8];
 
     /** Removes everything and starts a record. */
     public RecordBuilder begin(long timeMillis) {
         time = timeMillis;
         count = 0;
+        entries.shrinkTo(KEPT_BYTES_MAX);
         bytes = RecordFormat.HEADER_BYTES;
         return this;
     }
 
     /** Adds an encoded operation with its sequence in the shard. */
     public RecordBuilder add(int shard, long sequence, long operation, int length) {
-        if (count == parts.length) {
-            int capacity = count * 2;
-            parts = Arrays.copyOf(parts, capacity);
-            operations = Arrays.copyOf(operations, capacity);
-            lengths = Arrays.copyOf(lengths, capacity);
-        }
-        parts[count] = RecordFormat.part(shard, sequence);
-        operations[count] = operation;
-        lengths[count] = length;
+        long entry = entries.ensure((count + 1) * ENTRY_BYTES, count * ENTRY_BYTES) + count * ENTRY_BYTES;
+        Memory.putLong(entry, RecordFormat.part(shard, sequence));
+        Memory.putLong(entry + OPERATION, operation);
+        Memory.putInt(entry + LENGTH, length);
         count++;
         bytes += RecordFormat.PART_BYTES + length;
         return this;
@@ -49,16 +51,20 @@ public final class RecordBuilder {
     }
 
     public int shard(int index) {
-        return RecordFormat.shard(parts[index]);
+        return RecordFormat.shard(Memory.getLong(entry(index)));
     }
 
     public long sequence(int index) {
-        return RecordFormat.sequence(parts[index]);
+        return RecordFormat.sequence(Memory.getLong(entry(index)));
     }
 
     /** The address of an encoded operation. */
     public long operation(int index) {
-        return operations[index];
+        return Memory.getLong(entry(index) + OPERATION);
+    }
+
+    private long entry(int index) {
+        return entries.address() + Objects.checkIndex(index, count) * ENTRY_BYTES;
     }
 
     /** The size of the record in the log. */
@@ -80,10 +86,11 @@ public final class RecordBuilder {
         Memory.putInt(record + RecordFormat.TYPE_AND_COUNT, RecordFormat.typeAndCount(RecordFormat.OPERATIONS, count));
         long at = record + RecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
-            Memory.putLong(at, parts[i]);
+            Memory.putLong(at, Memory.getLong(entry(i)));
             at += RecordFormat.PART_BYTES;
-            Memory.copy(operations[i], at, lengths[i]);
-            at += lengths[i];
+            int length = Memory.getInt(entry(i) + LENGTH);
+            Memory.copy(operation(i), at, length);
+            at += length;
         }
     }
 }

@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
 public final class RecordStream implements Closeable {
     private static final int SMALL_BYTES = 64 << 10;
 
-    private final NativeBuffer buffer = new NativeBuffer(SMALL_BYTES);
+    private static final int KEPT_BYTES_MAX = 16 << 20;
+
+    private NativeBuffer buffer = new NativeBuffer(SMALL_BYTES);
     private long read;
     private long filled;
 
@@ -30,6 +32,10 @@ public final class RecordStream implements Closeable {
             Memory.copy(buffer.address() + read, buffer.address(), filled - read);
             filled -= read;
             read = 0;
+        }
+        if (filled == 0 && buffer.bytes() > KEPT_BYTES_MAX) {
+            buffer.close();
+            buffer = new NativeBuffer(SMALL_BYTES);
         }
         buffer.grow(Math.max(filled + length, expected()), filled);
         Memory.copy(bytes, offset, buffer.address() + filled, length);

@@ -1,8 +1,8 @@
 package io.synap.replication.log;
 
+import io.synap.protocol.memory.NativeHeap;
 import io.synap.replication.files.FileErrors;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.NativeHeap;
 import io.synap.replication.files.StoredFile;
 import io.synap.replication.history.HistoryId;
 import java.io.IOException;

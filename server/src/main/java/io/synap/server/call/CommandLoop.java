@@ -117,6 +117,9 @@ public final class CommandLoop {
     public void enter(
             PendingReply reply, CommandSpec command, CallMetrics.Counter counter, @Nullable SessionRequest session) {
         reply.counted(command, counter);
+        if (reply.isMemoryShort() && command.returnsData()) {
+            throw new ReplyMemoryShort();
+        }
         if (reply.answers == null) {
             control.check(command, reply);
         } else {

@@ -4,10 +4,13 @@ import io.synap.analysis.trace.Traceparent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.command.AccessControl;
 import io.synap.server.command.AllowedNames;
+import io.synap.server.command.CommandFlag;
 import io.synap.server.command.CommandSpec;
 import io.synap.server.command.Family;
+import io.synap.server.command.Retry;
 import io.synap.server.hook.Visit;
 import io.synap.server.logging.LoggedRequest;
+import io.synap.server.node.BufferBudget;
 import io.synap.server.node.SessionRequest;
 import io.synap.server.quota.RequestClass;
 import io.synap.server.security.Domain;
@@ -30,7 +33,10 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     /** The label of requests for which there is no command or route. */
     public static final String UNKNOWN = "(none)";
 
-    /** When a write that waits for space in the log fails; 0 if it has not waited. */
+    /** The size above which a reply usually does not fit into the buffer of the operating system. */
+    public static final int LONG_BYTES = 256 * 1024;
+
+    /** When a request that waits for space in the log or for memory fails; 0 if it has not waited. */
     long roomDeadlineNanos;
     /** The request of a session that it answers; null if it belongs to no session. */
     @Nullable
@@ -283,6 +289,27 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     /** How long the client must wait after the error; 0 if that is not known. */
     public final long retrySeconds() {
         return retrySeconds;
+    }
+
+    /** The unread replies of its transport; null if that has no sockets. */
+    protected @Nullable BufferBudget unread() {
+        return null;
+    }
+
+    final boolean isMemoryShort() {
+        BufferBudget budget = unread();
+        return budget != null && budget.isShort();
+    }
+
+    /** Whether its reply is long, and can be dropped because it delivers nothing. Commands without a login deliver nothing. */
+    final boolean isLongRead() {
+        CommandSpec known = command;
+        return out().size() > LONG_BYTES && known != null && (!known.writes() || known.has(CommandFlag.NO_AUTH));
+    }
+
+    final boolean isRepeatable() {
+        CommandSpec known = command;
+        return known != null && known.retry() == Retry.FREELY;
     }
 
     /** Whether the client is disconnected. */

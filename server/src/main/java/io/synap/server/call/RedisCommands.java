@@ -7,6 +7,7 @@ import io.synap.server.command.AccessControl;
 import io.synap.server.node.Access;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * The handlers of the Redis protocol, for clients of other transports. Confined to one event loop. The first of the arguments is
@@ -15,6 +16,9 @@ import java.util.concurrent.CompletableFuture;
 public interface RedisCommands {
     /** The most values that a result can have, because it is written in one turn of the event loop. Each list counts too. */
     int VALUES_MAX = 300_000;
+
+    /** A reply up to this size can always be converted. */
+    int UNCOUNTED_BYTES = 32 * 1024;
 
     /** Creates them for an event loop. Thread-safe. */
     interface Source {
@@ -25,12 +29,18 @@ public interface RedisCommands {
     /**
      * Executes a command that access control has admitted. A blocking command answers at once, as at its timeout.
      *
+     * @param check receives a longer reply before the write that removes its content, and throws if it cannot be delivered
      * @return the reply in RESP3. It is complete unless the command continues in later turns of the event loop, which it never does
      *     in a unit
      * @throws SynapException if the command is refused in this turn
      * @throws LogFull if nothing has happened, because the log has no space
      */
-    CompletableFuture<byte[]> execute(List<byte[]> arguments, AccessControl.Client client);
+    CompletableFuture<byte[]> execute(List<byte[]> arguments, AccessControl.Client client, Consumer<byte[]> check);
+
+    /** For a command that removes nothing. */
+    default CompletableFuture<byte[]> execute(List<byte[]> arguments, AccessControl.Client client) {
+        return execute(arguments, client, _ -> {});
+    }
 
     /** The arguments of a command that are keys. */
     List<byte[]> keys(List<byte[]> arguments);

@@ -8,6 +8,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.limit.Limit;
 import io.synap.server.logging.LogContext;
 import io.synap.server.node.Access;
+import io.synap.server.node.BufferBudget;
 import io.synap.server.node.Node;
 import io.synap.server.node.ReplicaGate;
 import io.synap.server.node.RequestMemory;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -92,6 +94,13 @@ public final class ReplyRunner {
         try (var _ = LogContext.of(reply)) {
             running = reply;
             reply.handle();
+            if (reply.isMemoryShort() && !reply.isDeferred() && reply.isLongRead() && reply.isRepeatable()) {
+                throw new ReplyMemoryShort();
+            }
+        } catch (ReplyMemoryShort full) {
+            reply.reset();
+            awaitMemory(reply, this::runAgain);
+            return;
         } catch (BackendAsked asked) {
             await(reply, asked);
             return;
@@ -100,7 +109,7 @@ public final class ReplyRunner {
                 return;
             }
         } catch (ShardBusyException busy) {
-            if (waits(reply, busy, this::runAgain)) {
+            if (waits(reply, busy, false, this::runAgain)) {
                 return;
             }
         } catch (ShardAwayException away) {
@@ -129,6 +138,48 @@ public final class ReplyRunner {
                 runAgain(reply);
             }
         }));
+    }
+
+    /** Continues a reply when other clients have read theirs. It fails if that takes as long as a write may wait for the log. */
+    private void awaitMemory(PendingReply reply, Consumer<PendingReply> resume) {
+        noteSlice(reply);
+
+        reply.awaitsRoom(true);
+        pollMemory(reply, () -> {
+            reply.awaitsRoom(false);
+            if (reply.isMemoryShort() && !reply.isGone() && isOverdue(reply)) {
+                refuseForMemory(reply);
+                complete(reply);
+            } else {
+                resume.accept(reply);
+            }
+        });
+    }
+
+    private void pollMemory(PendingReply reply, Runnable action) {
+        if (reply.roomDeadlineNanos == 0) {
+            reply.roomDeadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(limits.roomTimeoutMillis());
+        }
+        Runnable check = () -> {
+            if (reply.isMemoryShort() && !reply.isGone() && !isOverdue(reply)) {
+                pollMemory(reply, action);
+            } else {
+                action.run();
+            }
+        };
+        var _ = timers.schedule(() -> loop.execute(check), BufferBudget.POLL_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private static boolean isOverdue(PendingReply reply) {
+        return System.nanoTime() - reply.roomDeadlineNanos > 0;
+    }
+
+    private static void refuseForMemory(PendingReply reply) {
+        Limit.UNREAD_REPLIES.reached();
+        reply.fail(
+                ErrorCode.OVERLOADED,
+                "other clients have not read their long replies (websocket.buffers_bytes_max, or over HTTP a third of"
+                        + " -XX:MaxDirectMemorySize); retry later");
     }
 
     PendingReply running() {
@@ -180,10 +231,15 @@ public final class ReplyRunner {
             nextTurn(() -> complete(reply));
             return;
         }
-        nextTurn(() -> {
+        Runnable next = () -> {
             memory.give(held);
             runSlice(reply, slice);
-        });
+        };
+        if (held > 0 && reply.isMemoryShort()) {
+            pollMemory(reply, next);
+        } else {
+            nextTurn(next);
+        }
     }
 
     private void nextTurn(Runnable task) {
@@ -200,7 +256,7 @@ public final class ReplyRunner {
         access.within(reply.session);
         try (var _ = LogContext.of(reply)) {
             boolean done = slice.write(reply.out());
-            if (reply.out().size() > limits.replyBytesMax()) {
+            if (reply.out().size() > limits.replyBytesMax() && !reply.writes()) {
                 throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
             }
             if (!done) {
@@ -213,7 +269,8 @@ public final class ReplyRunner {
                 return;
             }
         } catch (ShardBusyException busy) {
-            if (waits(reply, busy, reply.writes() ? waited -> runSlice(waited, slice) : this::runAgain)) {
+            if (waits(
+                    reply, busy, reply.writes(), reply.writes() ? waited -> runSlice(waited, slice) : this::runAgain)) {
                 return;
             }
         } catch (ShardAwayException away) {
@@ -251,6 +308,10 @@ public final class ReplyRunner {
 
     /** Makes one attempt; true if the reply is complete. */
     private boolean tryPoll(PendingReply reply, Poll poll, boolean last) {
+        if (reply.isMemoryShort() && reply.writes()) {
+            awaitMemory(reply, waited -> resumePoll(waited, poll));
+            return true;
+        }
         tick();
         access.beginCommand();
         try (var _ = LogContext.of(reply)) {
@@ -269,7 +330,7 @@ public final class ReplyRunner {
                 // The waiter tries again.
                 throw busy;
             }
-            if (waits(reply, busy, waited -> resumePoll(waited, poll))) {
+            if (waits(reply, busy, false, waited -> resumePoll(waited, poll))) {
                 return true;
             }
         } catch (ShardAwayException away) {
@@ -314,6 +375,10 @@ public final class ReplyRunner {
 
     /** Sends the reply when everything that it shows is as durable as required. */
     private void complete(PendingReply reply) {
+        BufferBudget unread = reply.unread();
+        if (unread != null && unread.isExceeded() && reply.isLongRead()) {
+            refuseForMemory(reply);
+        }
         if (reply.durability().onDisk()) {
             access.awaitLastWrite();
         }
@@ -353,8 +418,9 @@ public final class ReplyRunner {
     }
 
     /** Lets a reply wait for a script that holds its shard; false if it may not. The reply is an error then. */
-    private boolean waits(PendingReply reply, ShardBusyException busy, Consumer<PendingReply> resume) {
-        if (busy.isOverdue() || access.hasChanged()) {
+    private boolean waits(
+            PendingReply reply, ShardBusyException busy, boolean mustComplete, Consumer<PendingReply> resume) {
+        if (!mustComplete && (busy.isOverdue() || access.hasChanged())) {
             fail(reply, busy);
             return false;
         }
@@ -362,6 +428,7 @@ public final class ReplyRunner {
         reply.awaitsRoom(true);
         busy.retry(
                 timers,
+                mustComplete,
                 () -> loop.execute(() -> {
                     reply.awaitsRoom(false);
                     resume.accept(reply);

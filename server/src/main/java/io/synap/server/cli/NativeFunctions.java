@@ -8,7 +8,7 @@ final class NativeFunctions {
     private static final List<String> CLASSES = List.of(
             "io.synap.engine.memory.NativeMemory",
             "io.synap.replication.files.NativeCalls$Locking",
-            "io.synap.replication.files.NativeHeap",
+            "io.synap.protocol.memory.NativeHeap",
             "io.synap.server.time.Uptime");
 
     private NativeFunctions() {}

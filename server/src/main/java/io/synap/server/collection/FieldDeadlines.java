@@ -255,6 +255,7 @@ final class FieldDeadlines {
                 }
             }
             if (changed.size() > 0) {
+                request.reserveReply();
                 write(request, event, writer.end());
             }
         }

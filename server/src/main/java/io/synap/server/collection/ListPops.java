@@ -78,6 +78,7 @@ final class ListPops {
             request.reply().array(Math.toIntExact(count));
         }
         Ranges.reply(request, list, left ? 0 : size - 1, count, !left, ItemFormat.MEMBER);
+        request.reserveReply();
         remove(request, key, left, size, count);
     }
 
@@ -115,6 +116,7 @@ final class ListPops {
         long size = source.size() + (request.same(1, 2) ? 1 : 0);
         source.seek(fromLeft ? 0 : source.size() - 1);
         ItemFormat.MEMBER.write(source, request.reply());
+        request.reserveReply();
         CollectionWriter writer = keys.writer().push(request.key(2), request.length(2), toLeft, 0);
         write(
                 request,

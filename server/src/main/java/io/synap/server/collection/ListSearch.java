@@ -129,8 +129,8 @@ abstract class ListSearch extends Calculation {
         /** Neighbours are removed as one range. */
         @Override
         protected void finish(Request request) {
-            try (var out =
-                    new LongOperation(keys.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1)))) {
+            try (var out = new LongOperation(
+                    request, keys.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1)))) {
                 long match = ranks.first();
                 for (int done = 0; done < ranks.size(); ) {
                     long first = Memory.getLong(match);

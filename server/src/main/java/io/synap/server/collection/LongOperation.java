@@ -1,29 +1,30 @@
 package io.synap.server.collection;
 
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.operation.CollectionWriter;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.ValueType;
+import io.synap.server.limit.TransactionLimit;
 
 /**
  * An operation whose items come from stored data, so that no request limits its size. Confined to its command, which must close it.
  *
- * <p>The buffer of a writer is taken from the memory of sockets, which can be as small as 32 MiB. So the items move from there to the
- * memory of {@link Members}, piece by piece.
+ * <p>The items move from the writer to the memory of {@link Members}, which has a limit, piece by piece.
  */
 public final class LongOperation implements AutoCloseable {
-    private static final int BYTES_MAX = 128 << 20;
+
     private static final int PIECE_BYTES = 64 * 1024;
 
     private final CollectionWriter writer;
+    private final TransactionLimit limit;
     private long data;
     private long capacity;
     private long used;
 
     /** @param writer has started the operation */
-    public LongOperation(CollectionWriter writer) {
+    public LongOperation(Request request, CollectionWriter writer) {
+        this.limit = request.access().transactionLimit();
         this.writer = writer;
     }
 
@@ -57,13 +58,9 @@ public final class LongOperation implements AutoCloseable {
         long piece = writer.end();
         long from = used == 0 ? piece : EncodedOperation.value(piece) + CollectionWriter.HEAD_BYTES;
         long length = piece + EncodedOperation.length(piece) - from;
-        if (used + length > BYTES_MAX) {
-            throw new SynapException(
-                    ErrorCode.LIMIT_REACHED,
-                    "a command can store or remove at most " + (BYTES_MAX >> 20) + " MiB of members one by one");
-        }
+        limit.check(used + length, "the members that the command stores or removes");
         if (used + length > capacity) {
-            long grown = Math.min(BYTES_MAX, (used + length) * 3 / 2);
+            long grown = Math.min(limit.bytesMax(), (used + length) * 3 / 2);
             data = Members.resize(data, capacity, grown);
             capacity = grown;
         }

@@ -4,7 +4,8 @@ import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
-import io.synap.replication.files.NativeHeap;
+import io.synap.protocol.memory.NativeHeap;
+import io.synap.server.limit.TransactionLimit;
 import java.security.SecureRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -13,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * together have a limit.
  */
 public final class Members implements AutoCloseable {
-    private static final long BYTES_MAX = 512L << 20;
+    private static final AtomicLong BYTES_MAX = new AtomicLong(2 * TransactionLimit.DEFAULT.bytesMax());
     private static final AtomicLong USED = new AtomicLong();
     private static final long SEED = new SecureRandom().nextLong();
     private static final int BYTES_MIN = 512;
@@ -28,6 +29,11 @@ public final class Members implements AutoCloseable {
     private long table;
 
     private int slots;
+
+    /** Raises the limit of the process to twice this size of a result. */
+    public static void allow(long resultBytes) {
+        BYTES_MAX.accumulateAndGet(2 * resultBytes, Math::max);
+    }
 
     public int size() {
         return size;
@@ -135,11 +141,12 @@ public final class Members implements AutoCloseable {
     }
 
     private static void reserve(long bytes) {
-        if (USED.addAndGet(bytes) > BYTES_MAX) {
+        if (USED.addAndGet(bytes) > BYTES_MAX.get()) {
             USED.addAndGet(-bytes);
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
-                    "the results of running commands would take more than " + (BYTES_MAX >> 20) + " MiB");
+                    "the results of running commands would take more than " + (BYTES_MAX.get() >> 20)
+                            + " MiB (twice limits.transaction_bytes_max)");
         }
     }
 

@@ -86,6 +86,13 @@ public interface Request {
     void stream(Elements elements);
 
     /**
+     * Called when the reply is complete, before the write that removes what it returns.
+     *
+     * @throws SynapException if the transport cannot deliver it
+     */
+    void reserveReply();
+
+    /**
      * Waits until one of the keys between two arguments has this type, and then calls the handler again. The reply is a null array at the
      * timeout, and at once if the command cannot wait.
      *

@@ -106,8 +106,8 @@ final class SetCombination extends Calculation {
         if (countMax > 0) {
             request.reply().integer(counted);
         } else if (stores) {
-            try (var out =
-                    new LongOperation(keys.writer().replace(ValueType.SET, request.key(1), request.length(1), 0, 0))) {
+            try (var out = new LongOperation(
+                    request, keys.writer().replace(ValueType.SET, request.key(1), request.length(1), 0, 0))) {
                 long member = result.first();
                 for (int i = 0; i < result.size(); i++, member = Members.next(member)) {
                     out.next().member(member, Members.length(member));

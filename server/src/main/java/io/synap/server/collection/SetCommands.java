@@ -91,6 +91,7 @@ final class SetCommands {
         Items set = keys.open(request, 1, SET);
         if (several && count >= set.size()) {
             all(request, set);
+            request.reserveReply();
             write(
                     request,
                     KeyEvent.SPOP,
@@ -103,12 +104,13 @@ final class SetCommands {
             if (several) {
                 request.reply().set((int) count);
             }
-            try (var out = new LongOperation(keys.writer().remove(SET, request.key(1), request.length(1)))) {
+            try (var out = new LongOperation(request, keys.writer().remove(SET, request.key(1), request.length(1)))) {
                 Shuffle ranks = new Shuffle(set.size(), keys.random());
                 for (long i = 0; i < count && set.seek(ranks.next()); i++) {
                     ItemFormat.MEMBER.write(set, request.reply());
                     out.next().member(set.member(), set.memberLength());
                 }
+                request.reserveReply();
                 write(request, KeyEvent.SPOP, out.end());
             }
         }

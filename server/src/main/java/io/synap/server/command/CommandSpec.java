@@ -341,6 +341,11 @@ public final class CommandSpec {
         return secrets;
     }
 
+    /** Whether it can change data and return it. */
+    public boolean returnsData() {
+        return ReturningWrites.contains(this);
+    }
+
     /** Whether it changes what is stored. */
     public boolean writes() {
         return flags.contains(CommandFlag.WRITE) || permission == Permission.CONFIGURE;

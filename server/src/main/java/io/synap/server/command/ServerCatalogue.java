@@ -37,7 +37,8 @@ final class ServerCatalogue {
                 connection("PING", -1, "Returns PONG, or its argument.", FAST),
                 connection("ECHO", 2, "Returns its argument.", LOADING, STALE, FAST),
                 connection("SELECT", 2, "Selects one of the databases 0 to 15.", LOADING, STALE, FAST),
-                connection("QUIT", -1, "Closes the connection.", NOSCRIPT, LOADING, STALE, FAST, NO_AUTH),
+                connection("QUIT", -1, "Closes the connection.", NOSCRIPT, LOADING, STALE, FAST, NO_AUTH)
+                        .counts(RequestClass.FREE),
                 connection("RESET", 1, "Resets the connection.", NOSCRIPT, LOADING, STALE, FAST, NO_AUTH),
                 connection("CLIENT", -2, "Lists connections and changes them."),
                 connection("READONLY", 1, "Lets a member of a cluster answer reads itself.", LOADING, STALE, FAST),

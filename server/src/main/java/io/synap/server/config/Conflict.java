@@ -15,6 +15,9 @@ record Conflict(List<String> paths, String message) {
     /** The maximum size of a command in addition to key and value. */
     private static final long COMMAND_OVERHEAD_BYTES = 1024;
 
+    /** A query buffer that holds half of the default is accepted, and then limits values. */
+    private static final long VALUE_BYTES_DEFAULT = 32L << 20;
+
     /** All conflicts in a configuration. */
     static List<Conflict> of(SynapConfig config) {
         List<Conflict> conflicts = new ArrayList<>();
@@ -107,7 +110,8 @@ record Conflict(List<String> paths, String message) {
     private static void sizes(SynapConfig config, List<Conflict> conflicts) {
         PersistenceConfig log = config.persistence();
         LimitsConfig limits = config.limits();
-        long command = limits.valueBytesMax() + EncodedOperation.KEY_BYTES_MAX + COMMAND_OVERHEAD_BYTES;
+        long value = limits.valueBytesMax() == VALUE_BYTES_DEFAULT ? VALUE_BYTES_DEFAULT / 2 : limits.valueBytesMax();
+        long command = value + EncodedOperation.KEY_BYTES_MAX + COMMAND_OVERHEAD_BYTES;
         atLeast(
                 conflicts,
                 List.of("persistence.snapshot.log_bytes", "persistence.segment_bytes"),
@@ -128,7 +132,7 @@ record Conflict(List<String> paths, String message) {
                 List.of("resp.output_buffer_bytes_max", "resp.output_wait_bytes"),
                 resp.outputBufferBytesMax(),
                 resp.outputWaitBytes(),
-                "requests must wait before the connection is closed");
+                "requests must wait before their replies reach the limit");
         atLeast(
                 conflicts,
                 List.of("resp.buffers_bytes_max", "resp.pubsub_buffer_bytes_max"),

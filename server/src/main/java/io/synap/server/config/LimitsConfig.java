@@ -4,8 +4,15 @@ package io.synap.server.config;
 @Section("Limits of requests and of stored objects. A request above a limit is refused with an error"
         + " that names it.")
 public record LimitsConfig(
-        @Setting(value = "16mb", range = "1kb..64mb", about = "Maximum size of a value.")
+        @Setting(value = "32mb", range = "1kb..64mb", about = "Maximum size of a value.")
         long valueBytesMax,
+
+        @Setting(
+                value = "0",
+                range = "0..768mb",
+                about = "Maximum size of the writes of one transaction or script, and of a value that a command"
+                        + " calculates or moves; 0: 256mb, or 128mb if memory.max is below 1gb.")
+        long transactionBytesMax,
 
         @Setting(
                 value = "1048576",

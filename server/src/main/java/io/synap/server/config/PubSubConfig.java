@@ -3,7 +3,7 @@ package io.synap.server.config;
 import io.synap.server.notify.EventClasses;
 
 /** The section {@code pubsub}: publish and subscribe. */
-@Section("Publish and subscribe. limits.message_bytes_max limits the size of a message.")
+@Section("Publish and subscribe.")
 public record PubSubConfig(
         @Setting(
                 value = "250000",
@@ -13,6 +13,13 @@ public record PubSubConfig(
 
         @Setting(value = "1kb", range = "16..64kb", about = "Maximum length of a channel or pattern.")
         long channelBytesMax,
+
+        @Setting(
+                value = "0",
+                range = "0..64mb",
+                about = "Maximum size of a message; 0: limits.message_bytes_max if that is not 1mb, otherwise a 48th"
+                        + " of the heap, from 1mb to 8mb.")
+        long messageBytesMax,
 
         @Setting(
                 value = "10000",
@@ -38,6 +45,16 @@ public record PubSubConfig(
                 about = "Which keyspace notifications are published, with the letters of Redis: K to channels of keys,"
                         + " E to channels of events, and kinds of events; see docs/notifications.md.")
         String notifyKeyspaceEvents) {
+
+    /** The size that {@code message_bytes_max} stands for. A message is on the heap, and its JSON can be six times as large. */
+    public long messageBytesMax(LimitsConfig limits, long heapBytes) {
+        if (messageBytesMax != 0) {
+            return messageBytesMax;
+        }
+        return limits.messageBytesMax() != 1 << 20
+                ? limits.messageBytesMax()
+                : Math.clamp(heapBytes / 48, 1 << 20, 8 << 20);
+    }
 
     /** The parsed value of {@code notify_keyspace_events}. */
     public EventClasses notices() {

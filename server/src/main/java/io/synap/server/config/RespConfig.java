@@ -25,7 +25,7 @@ public record RespConfig(
         @Setting(
                 value = "64mb",
                 range = "64kb..4gb",
-                about = "Maximum unread replies of a connection; above it the connection is closed.")
+                about = "Maximum buffered size of a reply; a command with a larger one is refused before it writes.")
         long outputBufferBytesMax,
 
         @Setting(
@@ -50,8 +50,8 @@ public record RespConfig(
         @Setting(
                 value = "128mb",
                 range = "1mb..64gb",
-                about = "Maximum size of the buffers of all connections; above it, the connection that needs more is"
-                        + " closed.")
+                about = "Size of the buffers of all connections; from three quarters of it, large requests and replies"
+                        + " wait.")
         long buffersBytesMax,
 
         @Setting(

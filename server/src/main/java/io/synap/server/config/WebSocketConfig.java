@@ -23,8 +23,7 @@ public record WebSocketConfig(
         @Setting(
                 value = "64mb",
                 range = "1mb..64gb",
-                about = "Maximum size of the buffers of all connections; above it, the connection that needs more is"
-                        + " closed with 4429.")
+                about = "Size of the buffers of all connections; from three quarters of it, large replies wait.")
         long buffersBytesMax,
 
         @Setting(value = "10000", range = "1..1000000", about = "Maximum number of subscriptions of a connection.")

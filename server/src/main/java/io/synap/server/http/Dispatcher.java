@@ -430,8 +430,11 @@ final class Dispatcher {
             reply(exchange);
             return;
         }
-        replies.prepare(exchange);
-        commands.gate().await(position, () -> reply(exchange));
+        Runnable uncount = replies.prepare(exchange);
+        commands.gate().await(position, () -> {
+            uncount.run();
+            reply(exchange);
+        });
     }
 
     private void reply(Exchange exchange) {

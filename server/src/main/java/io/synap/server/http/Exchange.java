@@ -12,6 +12,7 @@ import io.synap.server.call.Poll;
 import io.synap.server.call.Slice;
 import io.synap.server.completion.Requester;
 import io.synap.server.logging.RequestIds;
+import io.synap.server.node.BufferBudget;
 import io.synap.server.security.ConnectedClient;
 import io.synap.server.security.Identity;
 import io.synap.server.value.Fields;
@@ -33,7 +34,6 @@ import org.jspecify.annotations.Nullable;
  * #out}, and sets the status and the headers that differ from 200 and JSON.
  */
 public final class Exchange extends PendingReply {
-
     final Dispatcher dispatcher;
     private final HttpServerRequest request;
     private final String path;
@@ -51,7 +51,6 @@ public final class Exchange extends PendingReply {
 
     final RequestBody body = new RequestBody();
     private @Nullable QueryString query;
-    /** Whether the request opens a WebSocket. */
     boolean opensSocket;
     /** Whether the client was told to send its body. */
     boolean continued;
@@ -394,6 +393,11 @@ public final class Exchange extends PendingReply {
         // The template, not the path: the variable parts are names that clients have chosen.
         RouteTable.Entry found = entry;
         return found == null ? UNKNOWN : found.route().template();
+    }
+
+    @Override
+    protected BufferBudget unread() {
+        return ReplyWriter.UNREAD;
     }
 
     @Override

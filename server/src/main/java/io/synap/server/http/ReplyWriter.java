@@ -2,11 +2,8 @@ package io.synap.server.http;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.internal.PlatformDependent;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.server.call.PendingReply;
 import io.synap.server.call.logs.EdgeRecords;
-import io.synap.server.command.CommandCatalogue;
-import io.synap.server.limit.Limit;
 import io.synap.server.logging.LogContext;
 import io.synap.server.node.BufferBudget;
 import io.synap.server.node.RequestMemory;
@@ -21,6 +18,7 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
+import java.lang.ref.Cleaner;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -35,8 +33,7 @@ import org.slf4j.LoggerFactory;
 final class ReplyWriter {
     private static final Logger LOG = LoggerFactory.getLogger(ReplyWriter.class);
 
-    /** The size above which a reply usually does not fit into the buffer of the operating system. */
-    private static final int LONG_BYTES = 256 * 1024;
+    private static final Cleaner CLEANER = Cleaner.create();
 
     /** The long replies of the process that clients have not read. All transports fail if the direct memory is used up. */
     static final BufferBudget UNREAD = new BufferBudget(PlatformDependent.maxDirectMemory() / 3);
@@ -67,12 +64,20 @@ final class ReplyWriter {
     /**
      * Copies the reply out of the shared buffer, so that it can wait while others are written. It may wait for ever, if a cluster
      * refuses what it is about, so the memory of the request is released before.
+     *
+     * @return to be run before it is sent
      */
-    void prepare(Exchange exchange) {
+    Runnable prepare(Exchange exchange) {
         exchange.body.release();
         if (exchange.largeBody == null && exchange.prepared == null) {
             exchange.prepared = exchange.out().toBuffer();
         }
+        int length = exchange.prepared == null ? 0 : exchange.prepared.length();
+        if (length <= PendingReply.LONG_BYTES) {
+            return () -> {};
+        }
+        UNREAD.changed(length);
+        return CLEANER.register(exchange, () -> UNREAD.changed(-length))::clean;
     }
 
     void send(Exchange exchange) {
@@ -85,11 +90,7 @@ final class ReplyWriter {
             endStream(exchange, response);
             return;
         }
-        if (UNREAD.isExceeded() && isLongRead(exchange)) {
-            Limit.UNREAD_REPLIES.reached();
-            exchange.prepared = null;
-            exchange.fail(ErrorCode.OVERLOADED, "other clients have not read their long replies; retry later");
-        }
+
         putHead(exchange, response);
         LargeBody large = exchange.largeBody;
         if (large != null) {
@@ -130,15 +131,6 @@ final class ReplyWriter {
         }
     }
 
-    /** Replies to writes are never refused, because they can contain deliveries. Those of public routes contain none. */
-    private static boolean isLongRead(Exchange exchange) {
-        String command = exchange.commandName();
-        int bytes = exchange.prepared == null ? exchange.out().size() : exchange.prepared.length();
-        return bytes > LONG_BYTES
-                && !command.isEmpty()
-                && (!CommandCatalogue.get(command).writes() || exchange.route().isPublic());
-    }
-
     /** The heap of a body, and of the output from which it was copied. */
     private static long heldBytes(Buffer body) {
         return 3L * body.length();
@@ -172,7 +164,7 @@ final class ReplyWriter {
         boolean hasBody = !head && mayHaveBody(exchange.status());
         Future<Void> sent = hasBody ? response.end(body) : response.end();
         int length = body.length();
-        if (length > LONG_BYTES) {
+        if (length > PendingReply.LONG_BYTES) {
             UNREAD.changed(length);
             var _ = sent.onComplete(_ -> UNREAD.changed(-length));
         }

@@ -32,8 +32,6 @@ import org.jspecify.annotations.Nullable;
  * access. The source is in the current database. A {@link SynapException} means that nothing was changed.
  */
 public final class KeyMoves {
-    /** The largest collection or room that is written to the log as a whole, while both shards are locked. */
-    static final long COPIED_BYTES_MAX = 64L << 20;
 
     private static final int OPERATIONS_BYTES = 256;
 
@@ -79,7 +77,7 @@ public final class KeyMoves {
         return OPERATIONS_BYTES
                 + order.source().length()
                 + order.target().length()
-                + (content > 2 * COPIED_BYTES_MAX ? 0 : content);
+                + (content > access.transactionLimit().bytesMax() ? 0 : content);
     }
 
     /** Null for a room, or if there is nothing. */
@@ -264,13 +262,8 @@ public final class KeyMoves {
         }
     }
 
-    private static void ensureSmall(long bytes) {
-        if (bytes > COPIED_BYTES_MAX) {
-            throw new SynapException(
-                    ErrorCode.LIMIT_REACHED,
-                    "the value has more than " + (COPIED_BYTES_MAX >> 20)
-                            + " MiB; it can only be renamed to a name with the same hash tag");
-        }
+    private void ensureSmall(long bytes) {
+        access.transactionLimit().check(2 * bytes, "without a common hash tag the value is copied, and twice its size");
     }
 
     private void addToTarget(Order order, long operation, boolean isFirst) {

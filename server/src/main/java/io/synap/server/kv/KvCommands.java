@@ -170,7 +170,11 @@ public final class KvCommands {
 
     /** Sets all keys of the batch in one step. Returns false, and sets none, if one exists that must be absent. */
     public boolean setAll(boolean onlyIfAllAbsent) {
-        return access.writeAll(batch, onlyIfAllAbsent);
+        try {
+            return access.writeAll(batch, onlyIfAllAbsent);
+        } finally {
+            batch.clear();
+        }
     }
 
     /** RENAME, COPY and MOVE. */

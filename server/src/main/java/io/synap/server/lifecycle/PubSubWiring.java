@@ -22,7 +22,8 @@ record PubSubWiring(PubSub hub) implements PubSubGauges {
         PubSubLimits limits = new PubSubLimits(
                 config.pubsub().subscriptionsMax(),
                 Math.toIntExact(config.pubsub().channelBytesMax()),
-                Math.toIntExact(config.limits().messageBytesMax()));
+                Math.toIntExact(config.pubsub()
+                        .messageBytesMax(config.limits(), Runtime.getRuntime().maxMemory())));
         PubSub hub = new PubSub(limits, clock, () -> new Meter(telemetry.newChannelCounters()));
         telemetry.watch(new PubSubWiring(hub));
         return hub;

@@ -75,7 +75,6 @@ final class RespWiring implements RespAdmin {
                 config.resp().pubsubBufferBytesMax(),
                 Math.min(config.resp().buffersBytesMax(), ContainerMemory.socketBuffersBytes() / 4 * 3),
                 HELD_BATCHES_MAX,
-                config.resp().outputBufferBytesMax(),
                 streams(config),
                 QueueWiring.limits(config));
     }

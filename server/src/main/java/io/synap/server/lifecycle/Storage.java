@@ -25,10 +25,12 @@ import io.synap.replication.shipping.Replicas;
 import io.synap.replication.shipping.Source;
 import io.synap.replication.shipping.Timing;
 import io.synap.replication.snapshot.SnapshotOptions;
+import io.synap.server.collection.Members;
 import io.synap.server.config.ContainerMemory;
 import io.synap.server.config.PersistenceConfig;
 import io.synap.server.config.ReadProof;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.limit.TransactionLimit;
 import io.synap.server.node.FeatureLevel;
 import io.synap.server.node.Leadership;
 import io.synap.server.node.MemoryBudget;
@@ -223,6 +225,8 @@ final class Storage implements Stored, AutoCloseable {
                         persistence,
                         config.cluster().enabled()),
                 random);
+        node.limit(TransactionLimit.of(config.limits().transactionBytesMax(), budget.maxBytes()));
+        Members.allow(config.limits().transactionBytesMax());
         if (log != null) {
             log.onFailure(node::fault);
         }

@@ -442,13 +442,17 @@ public final class SynapServer {
 
     private boolean stopAll() {
         boolean clean = !failed();
+        if (resp != null) {
+            // First, because it needs its event loop, and in a cluster the leadership.
+            resp.finishScript();
+        }
         logs.close();
         if (replication != null) {
             replication.stopFollowing();
         }
         clean &= leaveCluster();
         changes.close();
-        // First, because it ends the long scripts of all transports, which need their event loops for that.
+
         boolean stopped = Edges.stop("resp", resp == null ? null : resp.stop());
         closeEmbedded();
         stopped &= Edges.stop("http", http == null ? null : http.stop());

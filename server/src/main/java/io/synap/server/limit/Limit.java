@@ -13,7 +13,7 @@ public enum Limit {
     HTTP_HEADERS("http.header_bytes_max"),
     /** The memory of request bodies that are arriving. */
     ARRIVING_BODIES("arriving_bodies"),
-    /** The socket buffers of replies over HTTP that clients have not read. */
+    /** The socket buffers of replies over HTTP and WebSocket that clients have not read. */
     UNREAD_REPLIES("unread_replies"),
     RESP_CONNECTIONS("resp.connections_max"),
     RESP_BUFFERS("resp.buffers"),

@@ -32,7 +32,7 @@ public final class Access extends ShardHolder {
 
     private final Admission admission;
     private final Outcome outcome = new Outcome();
-    private final NativeBuffer scratch = new NativeBuffer(64 * 1024);
+    private final NativeBuffer scratch = NativeBuffer.uncounted(64 * 1024);
     private final ExpiredKeys expired;
     private final SessionWrites session;
     private final LogWaker waker;
@@ -101,7 +101,10 @@ public final class Access extends ShardHolder {
 
     /** Makes sure that the log has space for one more operation than {@link #hasLogSpace} was called for. */
     void ensureLogSpace() {
-        space.ensure();
+        // A unit is one record, and must not stop halfway.
+        if (!hasUnitWritten()) {
+            space.ensure();
+        }
     }
 
     /** Calls back, once and on any thread, when the log has space again. */
@@ -143,7 +146,7 @@ public final class Access extends ShardHolder {
      */
     public Outcome write(long operation, ValueSink sink) {
         node.ensureServing();
-        space.ensure();
+        ensureLogSpace();
         int index = Node.shardIndex(operation);
         if (!node.shard(index).isServed() && !isOfGroup(operation)) {
             // Before the memory of this group can be a reason to refuse it.
@@ -155,6 +158,7 @@ public final class Access extends ShardHolder {
         session.admit(admission, operation, stamped, this);
         byte type = EncodedOperation.type(operation);
         if (writeTo(index, stamped, sink).applied()) {
+            changes++;
             hasChanged |= type != OperationType.QUEUE_CONFIGURE && type != OperationType.ROOM_CONFIGURE;
         }
         return outcome;
@@ -246,7 +250,7 @@ public final class Access extends ShardHolder {
      */
     public boolean writeAll(OperationBatch operations, boolean onlyIfAllAbsent) {
         node.ensureServing();
-        space.ensure();
+        ensureLogSpace();
         ensureServed(operations.shards());
         stamp(operations);
         OperationBatch batch = session.stamped(operations);
@@ -292,7 +296,7 @@ public final class Access extends ShardHolder {
     /** @throws SynapException as {@link Node#refusal}; DISK_FULL if not even removals can be logged */
     public void ensureServing() {
         node.ensureServing();
-        space.ensure();
+        ensureLogSpace();
         admission.admitRemoval();
     }
 
@@ -310,6 +314,7 @@ public final class Access extends ShardHolder {
         node.ensureServing();
         ensureServed(batch.shards());
         hasChanged = true;
+        changes++;
         unit.ensureRoom(batch.count(), batch.bytes());
         try {
             for (int i = 0; i < batch.count(); i++) {

@@ -8,6 +8,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * direct memory.
  */
 public final class BufferBudget {
+    /** The interval in which a client that waits for memory checks it. */
+    public static final long POLL_MILLIS = 10;
+
     private final long bytesMax;
     private final AtomicLong taken = new AtomicLong();
 
@@ -26,6 +29,20 @@ public final class BufferBudget {
     /** Whether more than half is used, so that connections should wait instead of using more. */
     public boolean isTight() {
         return taken.get() > bytesMax / 2;
+    }
+
+    /** Whether large requests and replies must wait. The last quarter is for small ones and for published messages. */
+    public boolean isShort() {
+        return isShort(0);
+    }
+
+    public boolean isShort(long additionalBytes) {
+        return taken.get() + additionalBytes > bytesMax - bytesMax / 4;
+    }
+
+    /** How long a client may read nothing: a quarter of the usual time while others wait for its memory. */
+    public static long stallMillis(long usualMillis, boolean isShort) {
+        return isShort ? Math.ceilDiv(usualMillis, 4) : usualMillis;
     }
 
     public boolean isExceeded() {

@@ -1,31 +1,30 @@
 package io.synap.server.node;
 
-import io.synap.engine.Engine;
 import io.synap.engine.ShardLock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The shards that scripts hold for long, and what waits for them. Thread-safe. In a set of shards, bit i is shard i. */
+/** The shards that the one long script holds, and what waits for its end. Thread-safe. In a set of shards, bit i is shard i. */
 public final class LongHolds {
     private static final long BUSY_MILLIS_DEFAULT = 5000;
-
-    private record Waiter(int shard, Runnable action) {}
 
     /** See {@link UnitLocks}. */
     final ShardLock token = new ShardLock();
 
-    private final Engine engine;
     /** Guarded by this. At most one for each request, blocked command and subscription. */
-    private final List<Waiter> waiters = new ArrayList<>();
+    private final List<Runnable> waiters = new ArrayList<>();
     /** Written under the lock of this. */
     private volatile long shards;
 
+    /** Whether a unit is paused, which need not hold a shard. Written under the lock of this. */
+    private volatile boolean isPaused;
+
+    private volatile long pausedSinceNanos;
+
     private volatile long busyNanos = TimeUnit.MILLISECONDS.toNanos(BUSY_MILLIS_DEFAULT);
 
-    LongHolds(Engine engine) {
-        this.engine = engine;
-    }
+    LongHolds() {}
 
     /** Commands are refused once their shard has been held for this time. */
     public void busyAfter(long millis) {
@@ -38,44 +37,47 @@ public final class LongHolds {
 
     /** @throws ShardBusyException if one of these shards is held for long */
     public void ensureFree(long wanted) {
-        long held = shards & wanted;
-        if (held != 0) {
-            throw busy(Long.numberOfTrailingZeros(held));
+        if ((shards & wanted) != 0) {
+            throw busy();
         }
     }
 
-    ShardBusyException busy(int shard) {
-        ShardLock lock = engine.shard(shard).locking();
-        long held = lock.isHeldLong() ? System.nanoTime() - lock.longSinceNanos() : -1;
-        return new ShardBusyException(this, shard, busyNanos - held);
+    /** @throws ShardBusyException if a unit is paused */
+    void ensureNonePaused() {
+        if (isPaused) {
+            throw busy();
+        }
     }
 
-    void hold(long more) {
-        if ((more & ~shards) != 0) {
-            synchronized (this) {
-                shards |= more;
-            }
+    ShardBusyException busy() {
+        return new ShardBusyException(this, busyNanos - (isPaused ? System.nanoTime() - pausedSinceNanos : -1));
+    }
+
+    synchronized void hold(long held) {
+        if (!isPaused) {
+            pausedSinceNanos = System.nanoTime();
         }
+        isPaused = true;
+        shards = held;
     }
 
     /** @param unlock releases the locks */
-    void release(long ended, Runnable unlock) {
-        List<Waiter> woken;
+    void release(Runnable unlock) {
+        List<Runnable> woken;
         synchronized (this) {
-            shards &= ~ended;
+            shards = 0;
             unlock.run();
-            woken = waiters.stream()
-                    .filter(each -> (ended & 1L << each.shard) != 0)
-                    .toList();
-            waiters.removeIf(each -> (ended & 1L << each.shard) != 0);
+            isPaused = false;
+            woken = List.copyOf(waiters);
+            waiters.clear();
         }
-        woken.forEach(each -> each.action.run());
+        woken.forEach(Runnable::run);
     }
 
-    void whenFree(int shard, Runnable action) {
+    void whenFree(Runnable action) {
         synchronized (this) {
-            if ((shards & 1L << shard) != 0) {
-                waiters.add(new Waiter(shard, action));
+            if (isPaused) {
+                waiters.add(action);
                 return;
             }
         }

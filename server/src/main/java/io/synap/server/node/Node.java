@@ -20,6 +20,7 @@ import io.synap.replication.log.LogRoom;
 import io.synap.replication.log.RecordBuilder;
 import io.synap.replication.log.SyncListener;
 import io.synap.replication.shipping.Replicas;
+import io.synap.server.limit.TransactionLimit;
 import io.synap.server.notify.NotificationQueue;
 import io.synap.server.notify.NotificationRecorder;
 import io.synap.server.time.NodeTime;
@@ -49,6 +50,7 @@ public final class Node {
     private final Engine engine;
     private final Groups groups;
     private final LongHolds holds;
+    volatile TransactionLimit transactionLimit = TransactionLimit.DEFAULT;
     private final KeyChanges keyChanges = new KeyChanges();
     private final UnitLocks replaying;
     private final @Nullable Journal log;
@@ -97,7 +99,7 @@ public final class Node {
         this.engine = engine;
         this.groups = new Groups(engine);
         this.serverRooms = new ServerRooms(engine);
-        this.holds = new LongHolds(engine);
+        this.holds = new LongHolds();
         this.replaying = new UnitLocks(this);
         this.log = log;
         this.repliesAwaitSync = repliesAwaitSync;
@@ -273,6 +275,10 @@ public final class Node {
 
     public LongHolds holds() {
         return holds;
+    }
+
+    public void limit(TransactionLimit limit) {
+        transactionLimit = limit;
     }
 
     public Engine engine() {

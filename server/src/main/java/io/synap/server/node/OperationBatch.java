@@ -1,7 +1,5 @@
 package io.synap.server.node;
 
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.EncodedOperation;
@@ -13,7 +11,7 @@ import java.util.Arrays;
 /** Several encoded operations that are executed as one. Confined to its owner, which clears and reuses it. */
 public final class OperationBatch {
     private static final int KEPT_BYTES_MAX = 64 * 1024;
-    private final NativeBuffer buffer = new NativeBuffer(4 * 1024);
+    private final NativeBuffer buffer = NativeBuffer.uncounted(4 * 1024);
     private long[] offsets = new long[16];
     private int count;
     private long used;
@@ -44,20 +42,9 @@ public final class OperationBatch {
         var _ = OperationCodec.encode(operation, reserve(OperationCodec.encodedLengthMax(operation)));
     }
 
-    /**
-     * Adds an operation of this length, which the caller must write at once. Earlier addresses become invalid.
-     *
-     * @throws SynapException LIMIT_REACHED if the memory of sockets has no space for the batch
-     */
+    /** Adds an operation of this length, which the caller must write at once. Earlier addresses become invalid. */
     public long reserve(long length) {
-        long base;
-        try {
-            base = buffer.ensure(used + length, used);
-        } catch (OutOfMemoryError full) {
-            throw new SynapException(
-                    ErrorCode.LIMIT_REACHED,
-                    "the change does not fit into the free socket buffers: " + full.getMessage());
-        }
+        long base = buffer.ensure(used + length, used);
         if (count == offsets.length) {
             offsets = Arrays.copyOf(offsets, count * 2);
         }

@@ -15,20 +15,16 @@ public final class ShardBusyException extends SynapException {
     private static final Logger LOG = LoggerFactory.getLogger(ShardBusyException.class);
 
     private final transient LongHolds holds;
-    private final int shard;
+
     private final long leftNanos;
 
-    ShardBusyException(LongHolds holds, int shard, long leftNanos) {
+    ShardBusyException(LongHolds holds, long leftNanos) {
         super(
                 ErrorCode.OVERLOADED,
                 "Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.");
         this.holds = holds;
-        this.shard = shard;
-        this.leftNanos = leftNanos;
-    }
 
-    public int shard() {
-        return shard;
+        this.leftNanos = leftNanos;
     }
 
     /** Whether the script has run for so long that the client gets this error instead of waiting. */
@@ -46,13 +42,22 @@ public final class ShardBusyException extends SynapException {
         });
     }
 
+    /** @param mustComplete whether a part of the command is executed, so that it waits for the end of the script */
+    public void retry(ScheduledExecutorService loop, boolean mustComplete, Runnable attempt) {
+        if (mustComplete) {
+            whenFree(loop, attempt);
+        } else {
+            retry(loop, attempt);
+        }
+    }
+
     /** Runs an action on an event loop when the shard is free, however long that takes. */
     public void whenFree(Executor loop, Runnable action) {
-        holds.whenFree(shard, () -> {
+        holds.whenFree(() -> {
             try {
                 loop.execute(action);
             } catch (RejectedExecutionException stopped) {
-                LOG.debug("an event loop has stopped while it waited for shard {}", shard);
+                LOG.debug("an event loop has stopped while it waited for a script");
             }
         });
     }

@@ -3,6 +3,7 @@ package io.synap.server.node;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.log.Journal;
+import io.synap.server.limit.TransactionLimit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -34,15 +35,18 @@ public abstract sealed class ShardHolder extends ShardReader permits Access {
         begin(shards, false);
     }
 
-    /** @param expands whether further shards are waited for unless they are held for long; one such unit runs at a time */
+    /** @param expands whether it can take any further shard; one such unit runs at a time, and none begins while one is paused */
     public void begin(long shards, boolean expands) {
         ensureServed(shards);
         enter(shards, expands);
         try {
             ensureServed(shards);
-        } catch (SynapException moved) {
+            if (expands) {
+                node.holds().ensureNonePaused();
+            }
+        } catch (SynapException refused) {
             commit();
-            throw moved;
+            throw refused;
         }
     }
 
@@ -99,11 +103,15 @@ public abstract sealed class ShardHolder extends ShardReader permits Access {
 
     /** @throws SynapException LIMIT_REACHED if the unit has written so much that no further command may write */
     public void ensureUnitRoom() {
-        unit.ensureRoom();
+        unit.ensureRoom(transactionLimit());
+    }
+
+    public TransactionLimit transactionLimit() {
+        return node.transactionLimit;
     }
 
     /**
-     * Takes the unit from this access, between two of its commands. Its shards are held for long from then on: commands that need
+     * Takes an expanding unit from this access, between two of its commands. Its shards are held for long from then on: commands that need
      * them get {@link ShardBusyException}. The access of any thread can {@link #resume} it, and one has to commit it.
      */
     public Unit pause() {

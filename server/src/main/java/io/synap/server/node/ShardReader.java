@@ -49,6 +49,9 @@ public abstract sealed class ShardReader permits ShardHolder {
     /** Whether the present command has changed something that must not be changed twice. */
     boolean hasChanged;
 
+    /** Grows with each write of a command. */
+    long changes;
+
     /** The shards that it has asked for without success. */
     private long refused;
 
@@ -167,7 +170,7 @@ public abstract sealed class ShardReader permits ShardHolder {
         if (visits) {
             shard.locking().visit();
         } else if (!shard.locking().lockUnless(isPatient ? Integer.MAX_VALUE : ShardLock.LONG)) {
-            throw node.holds().busy(shard.index());
+            throw node.holds().busy();
         }
         shard.show(database);
     }
@@ -222,6 +225,11 @@ public abstract sealed class ShardReader permits ShardHolder {
     /** Whether the present command has changed something, so that it must not be executed again. */
     public boolean hasChanged() {
         return hasChanged;
+    }
+
+    /** A number that differs after a command has changed something. */
+    public long changes() {
+        return changes;
     }
 
     /** Treats shards as moving until the next call, because earlier requests of the client for them are in another group. */
@@ -358,7 +366,7 @@ public abstract sealed class ShardReader permits ShardHolder {
     }
 
     /** Whether a key exists. Locks its shard, without an effect on the key's access statistics. */
-    boolean isPresent(long key, int keyLength) {
+    public boolean isPresent(long key, int keyLength) {
         Shard shard = node.shard(Slots.shardOf(key, keyLength));
         acquire(shard);
         try {

@@ -5,9 +5,10 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.NativeHeap;
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.replication.files.NativeHeap;
 import io.synap.replication.log.RecordBuilder;
+import io.synap.server.limit.TransactionLimit;
 import io.synap.server.notify.NotificationRecorder;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,23 +19,21 @@ import java.util.function.LongConsumer;
  * at a time; reused.
  */
 public final class Unit {
-    /** A unit that has logged this much begins no further command. */
-    public static final long BYTES_MAX = 128L << 20;
-
-    public static final int OPERATIONS_MAX = 500_000;
+    /** What an operation counts for the {@link TransactionLimit}, in addition to its size in the log. */
+    private static final int OPERATION_BYTES = 64;
 
     /** A command that has started can go on until these limits. They leave space below the largest record of the log. */
     private static final long RECORD_BYTES_MAX = 1000L << 20;
 
-    private static final int RECORD_OPERATIONS_MAX = 4 * OPERATIONS_MAX;
+    private static final int RECORD_OPERATIONS_MAX = 16_000_000;
     private static final int PART_BYTES = 8;
     private static final int KEPT_BYTES = 16 * 1024;
-    private static final int KEPT_OPERATIONS_MAX = 4096;
+
     private static final int CHUNK_BYTES = 256 * 1024;
 
     final UnitLocks locks;
     final NotificationRecorder notices;
-    RecordBuilder record = new RecordBuilder();
+    final RecordBuilder record = new RecordBuilder();
 
     /** The number of calls of {@link ShardHolder#begin} without a commit. */
     int depth;
@@ -59,25 +58,17 @@ public final class Unit {
     }
 
     /** @throws SynapException LIMIT_REACHED if no further command may write */
-    void ensureRoom() {
-        if (record.bytes() >= BYTES_MAX || record.count() >= OPERATIONS_MAX) {
-            throw tooLarge();
-        }
+    void ensureRoom(TransactionLimit limit) {
+        limit.check(
+                record.bytes() + (long) OPERATION_BYTES * record.count(), "the writes of the transaction or script");
     }
 
     /** @throws SynapException LIMIT_REACHED if the record cannot take these operations */
     void ensureRoom(int operations, long bytes) {
         if (record.bytes() + bytes + (long) PART_BYTES * operations > RECORD_BYTES_MAX
                 || record.count() + operations > RECORD_OPERATIONS_MAX) {
-            throw tooLarge();
+            throw new SynapException(ErrorCode.LIMIT_REACHED, "the writes exceed the largest record of the log");
         }
-    }
-
-    private static SynapException tooLarge() {
-        return new SynapException(
-                ErrorCode.LIMIT_REACHED,
-                "a transaction or script can write at most " + (BYTES_MAX >> 20) + " MiB in " + OPERATIONS_MAX
-                        + " operations");
     }
 
     /**
@@ -114,8 +105,6 @@ public final class Unit {
             chunks.forEach(NativeHeap::free);
             chunks.clear();
         }
-        if (record.count() > KEPT_OPERATIONS_MAX) {
-            record = new RecordBuilder();
-        }
+        record.begin(0);
     }
 }

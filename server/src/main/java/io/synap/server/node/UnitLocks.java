@@ -13,7 +13,6 @@ final class UnitLocks {
     private final ShardLock token;
     private long held;
     private int kind = ShardLock.BRIEF;
-    private long longSinceNanos;
 
     UnitLocks(Node node) {
         this.node = node;
@@ -45,7 +44,7 @@ final class UnitLocks {
             }
             release();
             if (!waits) {
-                throw node.holds().busy(busy);
+                throw node.holds().busy();
             }
             lock(busy).lock();
             lock(busy).unlock();
@@ -69,7 +68,7 @@ final class UnitLocks {
         }
         int busy = takeEach(shards & ~held, kind == ShardLock.BRIEF ? ShardLock.BRIEF : ShardLock.LONG);
         if (busy >= 0) {
-            throw node.holds().busy(busy);
+            throw node.holds().busy();
         }
     }
 
@@ -82,7 +81,7 @@ final class UnitLocks {
                 return index;
             }
             if (kind == ShardLock.LONG) {
-                lock.pause(longSinceNanos);
+                lock.pause();
                 lock.resume();
             } else {
                 lock.hold(kind);
@@ -95,9 +94,9 @@ final class UnitLocks {
     void pause() {
         int before = kind;
         kind = ShardLock.LONG;
-        longSinceNanos = before == ShardLock.LONG ? longSinceNanos : System.nanoTime();
+
         for (long rest = held; rest != 0; rest &= rest - 1) {
-            lock(Long.numberOfTrailingZeros(rest)).pause(longSinceNanos);
+            lock(Long.numberOfTrailingZeros(rest)).pause();
         }
         node.holds().hold(held);
         if (before == ShardLock.EXPANDING) {
@@ -113,7 +112,7 @@ final class UnitLocks {
 
     void release() {
         if (kind == ShardLock.LONG) {
-            node.holds().release(held, this::unlock);
+            node.holds().release(this::unlock);
         } else {
             unlock();
         }

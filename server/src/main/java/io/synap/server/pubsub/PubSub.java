@@ -256,9 +256,7 @@ public final class PubSub {
     }
 
     void checkPayload(int length) {
-        if (length > limits.messageBytesMax()) {
-            throw new SynapException(ErrorCode.MESSAGE_TOO_LARGE);
-        }
+        limits.checkMessage(length);
     }
 
     // Reports

@@ -1,5 +1,8 @@
 package io.synap.server.pubsub;
 
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+
 /**
  * Limits of publish and subscribe.
  *
@@ -9,4 +12,12 @@ package io.synap.server.pubsub;
  */
 public record PubSubLimits(int subscriptionsMax, int channelBytesMax, int messageBytesMax) {
     public static final PubSubLimits DEFAULTS = new PubSubLimits(250_000, 1024, 1 << 20);
+
+    /** @throws SynapException MESSAGE_TOO_LARGE */
+    public void checkMessage(long bytes) {
+        if (bytes > messageBytesMax) {
+            throw new SynapException(
+                    ErrorCode.MESSAGE_TOO_LARGE, "message exceeds the maximum allowed size (pubsub.message_bytes_max)");
+        }
+    }
 }

@@ -10,6 +10,7 @@ import io.synap.server.node.Access;
 import io.synap.server.node.ShardBusyException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,9 +30,10 @@ final class AtomicCommands {
     /** One for each level: a transaction can contain a script. */
     private final List<Call> calls = new ArrayList<>();
 
-    private final NativeBuffer captured = new NativeBuffer(1024);
+    private final NativeBuffer captured = NativeBuffer.uncounted(1024);
     private int depth;
     private int capturedLength;
+    private boolean isCapturing;
 
     AtomicCommands(RespLoop loop, Reply reply) {
         this.loop = loop;
@@ -52,13 +54,13 @@ final class AtomicCommands {
      * Executes a command and appends its reply, which can be an error. The client's rights are checked; the rules of quotas and
      * pauses are those of the enclosing command.
      *
-     * @throws ShardBusyException if another script holds one of its shards; then it has changed and written nothing
-     * @throws BufferLimitException if the reply is too large; then it has written nothing
+     * @return false if it was refused because its reply is too large
+     * @throws ShardBusyException if a script holds one of its shards; then it has changed and written nothing
      */
-    void execute(Caller caller, RespArguments arguments) {
+    boolean execute(Caller caller, RespArguments arguments) {
         reply.enter();
         try {
-            run(caller, arguments);
+            return run(caller, Objects.requireNonNull(loop.commands().find(arguments)), arguments);
         } finally {
             reply.leave();
         }
@@ -69,17 +71,15 @@ final class AtomicCommands {
      *
      * @param resp3 the version of the protocol for this reply
      */
-    long capture(Caller caller, RespArguments arguments, boolean resp3) {
+    long capture(Caller caller, Command command, RespArguments arguments, boolean resp3) {
         boolean before = reply.isResp3();
         reply.speak(resp3);
         reply.enter();
+        isCapturing = true;
         try {
-            run(caller, arguments);
+            var _ = run(caller, command, arguments);
             long bytes = reply.bytesSinceMark();
-            if (bytes > loop.settings().outputBytesMax() || bytes > Integer.MAX_VALUE) {
-                throw new BufferLimitException("resp.output_buffer_bytes_max");
-            }
-            capturedLength = (int) bytes;
+            capturedLength = Math.toIntExact(bytes);
             captured.shrinkTo(Math.max(KEPT_BYTES_MAX, capturedLength));
             reply.copySinceMark(captured.ensure(bytes, 0));
             return captured.address();
@@ -87,6 +87,7 @@ final class AtomicCommands {
             reply.rewind();
             reply.leave();
             reply.speak(before);
+            isCapturing = false;
         }
     }
 
@@ -95,16 +96,22 @@ final class AtomicCommands {
         return depth > 0;
     }
 
+    /** Whether the reply of the command is for a script. */
+    boolean isCapturing() {
+        return isCapturing;
+    }
+
+    /** Frees the last captured reply. */
+    void endScript() {
+        captured.shrinkTo(KEPT_BYTES_MAX);
+    }
+
     int capturedLength() {
         return capturedLength;
     }
 
-    private void run(Caller caller, RespArguments arguments) {
-        Command command = loop.commands().find(arguments);
-        if (command == null) {
-            reply.error(CommandTable.unknown(arguments));
-            return;
-        }
+    private boolean run(Caller caller, Command command, RespArguments arguments) {
+        boolean fits = true;
         if (depth == calls.size()) {
             calls.add(loop.call().nested());
         }
@@ -116,6 +123,10 @@ final class AtomicCommands {
         try {
             call.begin(caller, arguments, command);
             handle(call, command);
+            // A script gets a copy of large values.
+            if (isCapturing && reply.bytesSinceMark() > reply.limit()) {
+                reply.guard.exceeded();
+            }
         } catch (SynapException error) {
             reply.rewind();
             if (error instanceof ShardBusyException && access.unitOperations() == operations) {
@@ -129,9 +140,7 @@ final class AtomicCommands {
                 }
             }
             reply.error(error);
-        } catch (BufferLimitException limit) {
-            reply.rewind();
-            throw limit;
+            fits = error.code() != ErrorCode.REPLY_TOO_LARGE;
         } catch (RuntimeException fault) {
             LOG.error("connection {}: a command failed", client.id(), fault);
             reply.rewind();
@@ -146,6 +155,7 @@ final class AtomicCommands {
         }
         call.count(command, reply.errors() != errors);
         reply.errors(errors);
+        return fits;
     }
 
     private void handle(Call call, Command command) {

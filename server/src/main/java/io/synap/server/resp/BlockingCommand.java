@@ -37,6 +37,7 @@ final class BlockingCommand {
     private final Waiters.Waiter waiter;
     private final List<Suspension.Awaited> awaited;
     private @Nullable Suspension suspension;
+    private boolean awaitsMemory;
 
     private BlockingCommand(Call call, Family.Kind kind, boolean sorted, List<byte[]> names, Attempt attempt) {
         this.connection = call.connection();
@@ -125,6 +126,20 @@ final class BlockingCommand {
             }));
             return false;
         }
-        return connection.answer(waiting, 0, attempt);
+        if (awaitsMemory) {
+            return false;
+        }
+        if (!connection.buffers().mayGrow()) {
+            awaitsMemory = true;
+            connection.stops().whenMemory(() -> {
+                awaitsMemory = false;
+                var _ = waiter.tryNow();
+                connection.settle();
+            });
+            return false;
+        }
+        boolean answered = connection.answer(waiting, 0, attempt);
+        connection.settle();
+        return answered;
     }
 }

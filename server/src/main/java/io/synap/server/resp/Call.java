@@ -107,7 +107,12 @@ final class Call implements Request {
         if (!loop.shared().monitors().isEmpty() && progress == null) {
             loop.shared().monitors().show(this, command);
         }
-        command.handler().execute(this);
+        reply.beginCommand();
+        try {
+            command.handler().execute(this);
+        } finally {
+            reply.unbound();
+        }
     }
 
     RespLoop loop() {
@@ -265,7 +270,6 @@ final class Call implements Request {
         allowed.rights().require(Domain.KV, Permission.READ, key);
     }
 
-    /** A 64-bit integer. Throws NOT_INTEGER if the argument is not one. */
     @Override
     public long integer(int index) {
         long address = arguments.address(index);
@@ -332,7 +336,6 @@ final class Call implements Request {
         return taken;
     }
 
-    /** Whether the log has space for this size. If not, the command must return, and is called again. */
     @Override
     public boolean hasLogSpace(long bytes) {
         // A command that has waited checks before each attempt.
@@ -384,12 +387,21 @@ final class Call implements Request {
 
     @Override
     public void stream(Elements elements) {
-        if (hasConnection() && !atomic) {
-            reply.append(new ReplyPart.Streamed(elements, loop.newReply(reply.isResp3())));
+        if (hasConnection() && !loop.atomic().isCapturing()) {
+            Reply chunk = loop.newReply(reply.isResp3());
+            chunk.unbound();
+            reply.append(new ReplyPart.Streamed(elements, chunk));
         } else if (!atomic) {
             LocalCaller.writeLimited(elements, reply);
         } else {
             elements.writeAll(reply);
+        }
+    }
+
+    @Override
+    public void reserveReply() {
+        if (caller instanceof LocalCaller local && !loop.atomic().isCapturing()) {
+            local.reserve(reply);
         }
     }
 
@@ -416,7 +428,6 @@ final class Call implements Request {
         return postponed;
     }
 
-    /** Counts the command as a miss: it reads a key that does not exist. */
     @Override
     public void missed() {
         missed = true;
@@ -440,7 +451,6 @@ final class Call implements Request {
         }
     }
 
-    /** Replies with the error if an operation was rejected, and returns whether it was. */
     @Override
     public boolean rejected(Outcome outcome) {
         ErrorCode error = outcome.rejection();

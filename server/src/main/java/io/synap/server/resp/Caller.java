@@ -32,12 +32,11 @@ interface Caller {
     /** Whether nobody waits for the reply. */
     boolean isClosing();
 
-    /**
-     * Sets the size of a reply that is still being collected; 0 when it is complete.
-     *
-     * @throws BufferLimitException if the replies of all clients take too much memory
-     */
+    /** Sets the size of a reply that is still being collected; 0 when it is complete. */
     void gathered(long bytes);
+
+    /** Continues to collect that reply after other clients have had their turn, and when there is memory for it. */
+    void nextSlice(Runnable slice);
 
     /** Ends the command after an error that it cannot recover from. A connection is closed. */
     void failed(Throwable cause);

@@ -1,6 +1,8 @@
 package io.synap.server.resp;
 
+import io.synap.protocol.resp.RespArguments;
 import io.synap.server.command.CommandSpec;
+import java.util.stream.IntStream;
 
 /** A command of the Redis protocol: its index in the catalogue, its name in error messages, and its handler. */
 public record Command(int index, CommandSpec spec, String lowerName, boolean writes, CommandHandler handler) {
@@ -10,6 +12,14 @@ public record Command(int index, CommandSpec spec, String lowerName, boolean wri
      */
     boolean accepts(int arguments) {
         return spec.accepts(arguments) || (arguments == 4 && lowerName.equals("spublish"));
+    }
+
+    /** Whether its reply can be large, and it cannot be executed a second time. */
+    boolean changesAndReturns(RespArguments arguments) {
+        if (lowerName.equals("set")) {
+            return IntStream.range(3, arguments.count()).anyMatch(i -> arguments.is(i, "GET"));
+        }
+        return spec.returnsData();
     }
 
     /** Whether it publishes a message. Redis also sends these commands to replicas, as it does writes. */

@@ -5,6 +5,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.command.AccessControl;
 import io.synap.server.command.CommandFlag;
+import io.synap.server.command.Family;
 import io.synap.server.command.LeaderCommands;
 import io.synap.server.node.Access;
 import io.synap.server.node.Leadership;
@@ -161,14 +162,15 @@ final class CommandDispatcher {
             }
             call.execute(command);
         } catch (ShardBusyException busy) {
-            if (busy.isOverdue() || (access.hasChanged() && !call.hasProgress())) {
+            boolean hasBegun = command.writes() && call.hasProgress();
+            if ((busy.isOverdue() && !hasBegun) || (access.hasChanged() && !call.hasProgress())) {
                 throw busy;
             }
             reply.rewind();
             if (call.hasProgress()) {
                 connection.input().postpone(call.progress());
             }
-            connection.stops().awaitScript(busy);
+            connection.stops().awaitScript(busy, hasBegun);
             return false;
         } catch (ShardAwayException away) {
             shards.ensureWaits(command.spec().keys(), arguments, call.hasProgress(), away);
@@ -176,11 +178,34 @@ final class CommandDispatcher {
             connection.stops().awaitShard();
             return false;
         }
+        if (reply.bytes() > ConnectionBuffers.SPARED_BYTES && isReadAgain(connection, command)) {
+            reply.rewind();
+            connection.stops().awaitMemory();
+            return false;
+        }
         if (call.isPostponed()) {
             reply.rewind();
             connection.input().postpone(call.progress());
         }
         return !call.isPostponed();
+    }
+
+    /** Whether a read has a large reply for which there is no memory. */
+    private boolean isReadAgain(RespConnection connection, Command command) {
+        return command.spec().has(CommandFlag.READONLY)
+                && command.spec().family() != Family.SCRIPT
+                && connection.input().progress() == null
+                && !connection.stops().any()
+                && reply.bytesSinceMark() > ConnectionBuffers.SPARED_BYTES
+                && !connection.buffers().mayGrow();
+    }
+
+    /** Whether memory for the reply must be there before the command, or its next slice, is executed. */
+    private static boolean needsMemory(RespConnection connection, Command command, RespArguments arguments) {
+        Progress started = connection.input().progress();
+        return started != null
+                ? started.gatheredBytes() > ConnectionBuffers.SPARED_BYTES
+                : command.changesAndReturns(arguments) && !TransactionCommands.isQueued(connection.client(), command);
     }
 
     /**
@@ -253,7 +278,7 @@ final class CommandDispatcher {
         }
     }
 
-    /** Whether a pause or the move of a shard holds the command, or the log has no space for it; then the connection waits. */
+    /** Whether a pause or the move of a shard holds the command, or the log or its reply has no space; then the connection waits. */
     private boolean mustWait(RespConnection connection, Command command, RespArguments arguments) {
         if (connection.input().progress() == null && pauses.holds(connection, command)) {
             return true;
@@ -264,6 +289,12 @@ final class CommandDispatcher {
             return true;
         }
         if (connection.input().progress() == null && BlockedPop.holds(connection, command, arguments)) {
+            return true;
+        }
+        if (connection.buffers().isShort()
+                && needsMemory(connection, command, arguments)
+                && !connection.buffers().mayGrow()) {
+            connection.stops().awaitMemory();
             return true;
         }
         if (command.writes() && !access.hasLogSpace(logBytes(arguments))) {

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.synap.server.node.BufferBudget;
+import io.synap.server.node.Node;
 import io.synap.server.node.RequestMemory;
 import org.jspecify.annotations.Nullable;
 
@@ -15,12 +16,16 @@ final class ConnectionBuffers {
     /** Unsent output up to this size never makes requests wait. */
     static final int UNSENT_BYTES = 128 * 1024;
 
-    /** Connections with less than this are not closed when the buffers of all connections are full. */
+    /** Connections with less than this do not wait when the buffers of all connections are full. */
     static final int SPARED_BYTES = 16 * 1024;
 
     private final Channel channel;
     private final RespSettings settings;
     private final BufferBudget budget;
+    private final Node node;
+    private final long client;
+    private final Overdraft requests;
+    private final Overdraft replies;
     /** The size that is counted in the budget of all connections. */
     private long bytes;
     /** The part of it for an incomplete request. */
@@ -29,15 +34,19 @@ final class ConnectionBuffers {
     private long heapBytes;
     /** The part of it for a reply that is being collected. */
     private long gatheredBytes;
-    /** The bytes that the client should have read or sent at the last check, and since when they are the same. */
+    /** The bytes that the client had read or sent at the last check, and since when they have not grown. */
     private long stalledBytes;
 
     private long stalledSinceMillis;
 
-    ConnectionBuffers(Channel channel, RespShared shared) {
+    ConnectionBuffers(Channel channel, RespShared shared, long client) {
+        this.client = client;
+        this.requests = shared.requestOverdraft;
+        this.replies = shared.replyOverdraft;
         this.channel = channel;
         this.settings = shared.settings();
         this.budget = shared.buffers();
+        this.node = shared.node();
     }
 
     /** The size of all buffers. Another thread may see an earlier value. */
@@ -55,7 +64,7 @@ final class ConnectionBuffers {
      * Updates the budget of all connections.
      *
      * @param arriving the size of an incomplete request
-     * @throws BufferLimitException if the size has grown and the budget is exceeded
+     * @throws BufferLimitException if that alone exceeds the budget
      */
     void account(@Nullable HeldOutput held, long arriving) {
         long now = unsentBytes() + gatheredBytes + arriving;
@@ -69,7 +78,56 @@ final class ConnectionBuffers {
         }
         bytes = now;
         budget.changed(more);
-        if (more > 0 && now > SPARED_BYTES && budget.isExceeded()) {
+        if (more > 0 && arriving > Math.max(SPARED_BYTES, settings.buffersBytesMax())) {
+            throw new BufferLimitException("resp.buffers_bytes_max");
+        }
+    }
+
+    /** Whether memory for buffers is short. Removed values that are being sent count as far as other data has taken their place. */
+    boolean isShort() {
+        long retained = node.engine().retainedBytes();
+        return budget.isShort(retained)
+                && budget.isShort(retained - Math.clamp(node.budget().freeBytes(), 0, retained));
+    }
+
+    /** Whether the connection may add a large reply. If memory is short, it tries to take the overdraft. */
+    boolean mayGrow() {
+        return !isShort() || (channel.isActive() && replies.tryTake(client));
+    }
+
+    /** As {@link #mayGrow}, for reading and executing further input. */
+    boolean mayContinue() {
+        return bytes <= SPARED_BYTES || !isShort() || (channel.isActive() && requests.tryTake(client));
+    }
+
+    /** Gives up the overdrafts that the connection does not use. The input after a suspended command does not count. */
+    void settle(long heldBytes, boolean isSuspended) {
+        if (!isOverdrawn()) {
+            return;
+        }
+        long output = heldBytes + unsentBytes() + gatheredBytes;
+        if (output <= SPARED_BYTES || !isShort()) {
+            replies.release(client);
+        }
+        if (output + (isSuspended ? 0 : arrivingBytes) <= SPARED_BYTES || !isShort()) {
+            requests.release(client);
+        }
+    }
+
+    private boolean isOverdrawn() {
+        return requests.isHeldBy(client) || replies.isHeldBy(client);
+    }
+
+    /**
+     * Checks the limits after messages were added, which cannot wait.
+     *
+     * @throws BufferLimitException if the client has not read them, and there is no memory
+     */
+    void checkPushed() {
+        if (bytes - arrivingBytes > Math.max(settings.outputBytesMax(), settings.pushBytesMax())) {
+            throw new BufferLimitException("resp.output_buffer_bytes_max");
+        }
+        if (bytes - arrivingBytes > SPARED_BYTES && !isOverdrawn() && budget.isExceeded()) {
             throw new BufferLimitException("resp.buffers_bytes_max");
         }
     }
@@ -114,6 +172,8 @@ final class ConnectionBuffers {
     /** Removes this connection from the budgets. */
     void release() {
         accountHeap(0);
+        requests.release(client);
+        replies.release(client);
         budget.changed(-bytes);
         bytes = 0;
         arrivingBytes = 0;
@@ -137,19 +197,23 @@ final class ConnectionBuffers {
      * Whether the client has read nothing of its replies for too long. If buffers are nearly full, this also applies to
      * small replies and to the rest of an incomplete request. Called regularly.
      *
+     * @param written all output that the channel has received
      * @param arriving the size of an incomplete request
      */
-    boolean isStalled(long nowMillis, long arriving) {
+    boolean isStalled(long nowMillis, long written, long arriving) {
         long unsent = unsentBytes();
-        long expected = unsent > 0 ? unsent : arriving;
+        long expected = unsent > 0 ? unsent : arriving > 0 && isOverdrawn() ? arrivingBytes : arriving;
         // A socket that was just closed accepts nothing either, and nothing is expected of it.
-        boolean matters = expected > 0 && (!channel.isWritable() || (expected > SPARED_BYTES && budget.isTight()));
-        if (!matters || expected != stalledBytes) {
-            stalledBytes = expected;
+        boolean matters = expected > 0
+                && (!channel.isWritable() || (expected > SPARED_BYTES && (isOverdrawn() || budget.isTight())));
+        ChannelOutboundBuffer queue = channel.unsafe().outboundBuffer();
+        long before = stalledBytes;
+        stalledBytes = written - unsent + (queue == null ? 0 : queue.currentProgress()) + (unsent > 0 ? 0 : arriving);
+        if (!matters || stalledBytes > before) {
             stalledSinceMillis = nowMillis;
             return false;
         }
-        long limit = settings.outputStallMillis();
+        long limit = BufferBudget.stallMillis(settings.outputStallMillis(), isShort());
         return limit > 0 && nowMillis - stalledSinceMillis > limit;
     }
 }

@@ -22,6 +22,7 @@ final class ConnectionOutput {
     private final ClientState client;
     private @Nullable HeldOutput held;
     private boolean unflushed;
+    private long written;
 
     ConnectionOutput(RespLoop loop, ChannelHandlerContext context, ClientState client) {
         this.loop = loop;
@@ -88,9 +89,15 @@ final class ConnectionOutput {
     }
 
     private void sent(long bytes) {
+        written += bytes;
         client.sent(bytes);
         loop.metrics().sent(bytes);
         loop.counts().sentBytes += bytes;
+    }
+
+    /** The size of everything that the channel has received. */
+    long written() {
+        return written;
     }
 
     boolean isUnflushed() {

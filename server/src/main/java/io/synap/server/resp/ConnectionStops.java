@@ -1,10 +1,12 @@
 package io.synap.server.resp;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.synap.server.node.BufferBudget;
 import io.synap.server.node.Leadership;
 import io.synap.server.node.ShardBusyException;
 import io.synap.server.socket.TimeSlices;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The reasons why a connection executes no further request. Confined to its event loop, except where noted. */
@@ -31,6 +33,9 @@ final class ConnectionStops {
     static final int LOGGING_IN = 1 << 8;
     /** Blocked clients take elements of a key that the next command uses. */
     static final int AWAITING_WAITERS = 1 << 9;
+
+    /** The buffers of all connections have no space for a large request or reply. */
+    static final int AWAITING_MEMORY = 1 << 10;
 
     private final RespConnection connection;
     private final EventExecutor eventLoop;
@@ -77,9 +82,52 @@ final class ConnectionStops {
         var _ = eventLoop.schedule(() -> resumeAfter(AWAITING_SHARD), Leadership.LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    void awaitScript(ShardBusyException busy) {
+    void awaitScript(ShardBusyException busy, boolean mustComplete) {
         add(AWAITING_SHARD);
-        busy.retry(eventLoop, () -> resumeAfter(AWAITING_SHARD));
+        busy.retry(eventLoop, mustComplete, () -> resumeAfter(AWAITING_SHARD));
+    }
+
+    void awaitMemory() {
+        add(AWAITING_MEMORY);
+        whenMemory(() -> resumeAfter(AWAITING_MEMORY));
+    }
+
+    /** Applies backpressure to a connection that has large buffers while memory is short. */
+    void throttle() {
+        if (!any() && !connection.buffers().mayContinue()) {
+            add(AWAITING_MEMORY);
+            poll(
+                    () -> {
+                        connection.checkBuffers(connection.loop().now());
+                        return connection.buffers().mayContinue();
+                    },
+                    () -> resumeAfter(AWAITING_MEMORY));
+        }
+    }
+
+    /** Runs an action in a later turn, once the buffers may grow or the connection closes. */
+    void whenMemory(Runnable action) {
+        poll(connection.buffers()::mayGrow, action);
+    }
+
+    private void poll(BooleanSupplier condition, Runnable action) {
+        Runnable check = () -> {
+            if (has(CLOSING) || condition.getAsBoolean()) {
+                action.run();
+            } else {
+                poll(condition, action);
+            }
+        };
+        var _ = eventLoop.schedule(check, BufferBudget.POLL_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    /** See {@link Caller#nextSlice}. */
+    void nextSlice(Runnable slice) {
+        if (connection.buffers().mayGrow()) {
+            TimeSlices.next(eventLoop, slice);
+        } else {
+            whenMemory(slice);
+        }
     }
 
     void awaitTurn() {

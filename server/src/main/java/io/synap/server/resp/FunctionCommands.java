@@ -3,7 +3,6 @@ package io.synap.server.resp;
 import io.synap.protocol.rdb.Payload;
 import io.synap.protocol.rdb.RdbException;
 import io.synap.protocol.resp.Glob;
-import io.synap.server.script.Invocation;
 import io.synap.server.script.Libraries;
 import io.synap.server.script.Library;
 import io.synap.server.script.Script;
@@ -248,25 +247,25 @@ final class FunctionCommands {
 
     private void stats(Call call) {
         Reply reply = call.reply();
-        List<ScriptJob> running = scripts.jobs(true);
+        ScriptJob running = scripts.job(true);
         reply.map(2);
         reply.bulk("running_script");
-        if (running.isEmpty()) {
+        if (running == null) {
             reply.nullBulk();
         } else {
-            Invocation oldest = running.getFirst().invocation();
+
             // The arguments are data of another client.
             int shown = call.allowed().rights().allowAll(Domain.ADMIN, Permission.ADMIN)
-                    ? oldest.arguments().count()
+                    ? running.arguments().size()
                     : 2;
             reply.map(3);
-            reply.field("name", oldest.function());
+            reply.field("name", running.function());
             reply.bulk("command");
             reply.array(shown);
             for (int i = 0; i < shown; i++) {
-                reply.bulk(oldest.arguments().address(i), oldest.arguments().length(i));
+                reply.bulk(running.arguments().get(i));
             }
-            reply.field("duration_ms", running.getFirst().millis());
+            reply.field("duration_ms", running.millis());
         }
         Collection<Library> all = libraries.all().values();
         reply.bulk("engines");

@@ -5,7 +5,6 @@ import io.synap.engine.stream.Group;
 import io.synap.engine.stream.Room;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.node.ShardAwayException;
 import io.synap.server.stream.DeliveryBatch;
 import io.synap.server.stream.DeliveryCommands;
 import io.synap.server.stream.EventIdText;
@@ -21,6 +20,9 @@ final class GroupReads {
             + " history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would"
             + " just return an empty result set.";
     private static final String GROUP_GONE = "the consumer group this client was blocked on no longer exists";
+
+    /** A reply of this size gets no unread events of further rooms. */
+    private static final long REPLY_BYTES = 8L << 20;
 
     private final GroupScope scope;
     private final RoomReader reader;
@@ -110,12 +112,15 @@ final class GroupReads {
         int rooms = 0;
         try {
             for (int i = 0; i < request.rooms.size(); i++) {
+                if (request.unread[i] && written.bytes() > REPLY_BYTES) {
+                    continue;
+                }
                 try {
                     rooms += write(written, request, i, 0, rooms > 0) ? 1 : 0;
-                } catch (ShardAwayException away) {
+                } catch (SynapException refused) {
                     // The events of the other rooms are delivered, so the client has to get them.
                     if (rooms == 0) {
-                        throw away;
+                        throw refused;
                     }
                 }
             }

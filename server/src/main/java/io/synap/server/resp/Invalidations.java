@@ -73,10 +73,12 @@ final class Invalidations {
             clear();
         } else if (pending && mayWrite()) {
             Reply reply = connection.loop().newReply(connection.client().isResp3());
+            reply.unbound();
             try {
                 write(reply);
                 connection.deliver(reply, 0);
                 connection.flush();
+                connection.buffers().checkPushed();
             } catch (BufferLimitException limit) {
                 reply.discard();
                 connection.failed(limit);

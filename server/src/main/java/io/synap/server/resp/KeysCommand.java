@@ -1,5 +1,6 @@
 package io.synap.server.resp;
 
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.node.Access;
 import io.synap.server.node.ShardBusyException;
@@ -66,12 +67,18 @@ final class KeysCommand {
             connection.gathered(cursor == 0 ? 0 : gathered.bytes());
         } catch (ShardBusyException busy) {
             if (busy.isOverdue()) {
+                connection.gathered(0);
                 gathered.discard();
                 Objects.requireNonNull(suspension).complete(0, reply -> reply.error(busy));
             } else {
                 awaited = Math.max(awaited, loop.access().takeAwaited());
                 busy.retry(loop.eventLoop(), this::slice);
             }
+            return;
+        } catch (SynapException refused) {
+            gathered.discard();
+            connection.gathered(0);
+            Objects.requireNonNull(suspension).complete(0, reply -> reply.error(refused));
             return;
         } catch (Throwable fault) {
             gathered.discard();
@@ -80,7 +87,7 @@ final class KeysCommand {
         }
         nanos += System.nanoTime() - began;
         if (cursor != 0) {
-            TimeSlices.next(loop.eventLoop(), this::slice);
+            connection.nextSlice(this::slice);
             return;
         }
         loop.slow().ended(connection, nanos, arguments);
@@ -95,6 +102,7 @@ final class KeysCommand {
     private void visit(long untilNanos) {
         Access access = loop.access();
         access.tick();
+        gathered.guard.beginCommand();
         connection.client().use(access);
         int steps = 0;
         do {

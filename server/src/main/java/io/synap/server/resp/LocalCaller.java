@@ -14,6 +14,7 @@ import io.synap.server.security.Rights;
 import io.synap.server.socket.TimeSlices;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** One command for a client of another transport, from its first slice to its reply. Confined to its event loop. */
@@ -23,16 +24,19 @@ final class LocalCaller implements Caller {
     private final Access access;
     private final ClientState client;
     private final List<byte[]> arguments;
+    private final Consumer<byte[]> check;
     private final CompletableFuture<byte[]> result = new CompletableFuture<>();
     private @Nullable Progress progress;
     private @Nullable Suspension suspension;
-    private boolean writes;
+    private boolean hasChanged;
     private boolean awaitsLog;
     private boolean hasBegun;
     /** The memory of requests that it has taken for a reply that is being collected. */
     private long taken;
 
-    LocalCaller(LocalCommands commands, RespLoop loop, ClientState client, List<byte[]> arguments) {
+    LocalCaller(
+            LocalCommands commands, RespLoop loop, ClientState client, List<byte[]> arguments, Consumer<byte[]> check) {
+        this.check = check;
         this.commands = commands;
         this.loop = loop;
         this.access = loop.access();
@@ -56,9 +60,9 @@ final class LocalCaller implements Caller {
         RespArguments parsed = commands.parse(arguments);
         Command command = commands.find(parsed);
         Call call = loop.call();
-        writes = command.writes();
+        long changes = access.changes();
         Reply reply = beginReply();
-        awaitsLog = writes && !access.hasLogSpace(CommandDispatcher.logBytes(parsed));
+        awaitsLog = command.writes() && !access.hasLogSpace(CommandDispatcher.logBytes(parsed));
         try {
             call.begin(this, parsed, command);
             if (!awaitsLog) {
@@ -68,6 +72,7 @@ final class LocalCaller implements Caller {
                 complete(reply);
             }
         } finally {
+            hasChanged |= access.changes() != changes;
             leave();
             progress = call.takeProgress();
             reply.discard();
@@ -100,6 +105,7 @@ final class LocalCaller implements Caller {
         Reply reply = loop.call().reply();
         reply.begin(true, commands.replyBytesMax());
         reply.mark();
+        reply.beginCommand();
         return reply;
     }
 
@@ -126,10 +132,10 @@ final class LocalCaller implements Caller {
         try {
             step.run();
         } catch (ShardBusyException busy) {
-            if (busy.isOverdue()) {
+            if (busy.isOverdue() && !hasChanged) {
                 failed(busy);
             } else {
-                busy.retry(loop.eventLoop(), () -> later(step));
+                busy.retry(loop.eventLoop(), hasChanged, () -> later(step));
             }
         } catch (RuntimeException wrong) {
             failed(wrong);
@@ -139,11 +145,22 @@ final class LocalCaller implements Caller {
         }
     }
 
+    /** See {@link Call#reserveReply}. */
+    void reserve(Reply reply) {
+        if (reply.bytes() > RedisCommands.UNCOUNTED_BYTES) {
+            check.accept(toArray(reply));
+        }
+    }
+
     private void complete(Reply reply) {
-        if (reply.bytes() > commands.replyBytesMax()) {
+        result.complete(toArray(reply));
+    }
+
+    private byte[] toArray(Reply reply) {
+        if (reply.bytes() > Math.min(commands.replyBytesMax(), RequestMemory.OF_PROCESS.bytesMax() / 4)) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
-        result.complete(reply.toArray());
+        return reply.toArray();
     }
 
     private void end() {
@@ -165,11 +182,11 @@ final class LocalCaller implements Caller {
             // The earlier slices may have changed something.
             return new SynapException(ErrorCode.SHARD_MOVING);
         }
-        RuntimeException known =
-                cause instanceof BufferLimitException ? new SynapException(ErrorCode.REPLY_TOO_LARGE) : cause;
-        return writes && known instanceof SynapException error && error.code() == ErrorCode.REPLY_TOO_LARGE
+        return (hasChanged || client.lastWrite() != 0)
+                        && cause instanceof SynapException error
+                        && error.code() == ErrorCode.REPLY_TOO_LARGE
                 ? RedisCommands.resultLost(error)
-                : known;
+                : cause;
     }
 
     @Override
@@ -238,6 +255,11 @@ final class LocalCaller implements Caller {
             throw memory.exhausted();
         }
         taken = bytes;
+    }
+
+    @Override
+    public void nextSlice(Runnable slice) {
+        TimeSlices.next(loop.eventLoop(), slice);
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.synap.server.node.Access;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** Executes the handlers of the Redis protocol on an event loop of another transport. Confined to that loop. */
 final class LocalCommands implements RedisCommands {
@@ -30,11 +31,12 @@ final class LocalCommands implements RedisCommands {
     }
 
     @Override
-    public CompletableFuture<byte[]> execute(List<byte[]> arguments, AccessControl.Client client) {
+    public CompletableFuture<byte[]> execute(
+            List<byte[]> arguments, AccessControl.Client client, Consumer<byte[]> check) {
         ClientState state =
                 new ClientState(client.clientId(), client.who().host() + ":0", "", loop.now(), client.identity());
         state.resp3(true);
-        return new LocalCaller(this, loop, state, arguments).start();
+        return new LocalCaller(this, loop, state, arguments, check).start();
     }
 
     @Override

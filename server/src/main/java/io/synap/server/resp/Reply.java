@@ -23,26 +23,28 @@ final class Reply extends ReplyBuffer implements Replies {
     private static final long NULL_BULK = NameTable.word("$-1\r\n", 0);
     private static final long NULL_ARRAY = NameTable.word("*-1\r\n", 0);
 
-    private final LargeValueBudget budget;
     private boolean resp3;
     private int errors;
     private @Nullable CommandCounts counts;
     private @Nullable CommandMetrics metrics;
 
-    Reply(ByteBufAllocator allocator, LargeValueBudget budget) {
-        super(allocator);
-        this.budget = budget;
+    Reply(ByteBufAllocator allocator, ReplyLimit guard) {
+        super(allocator, guard);
     }
 
-    /** Another reply with the same budget, for results whose number is not known yet. */
-    Reply sibling() {
-        return new Reply(allocator, budget);
+    /** Another reply with the same limit, for results whose number is not known yet. */
+    Reply sibling(boolean speaksResp3) {
+        Reply other = new Reply(allocator, guard);
+        other.begin(speaksResp3, limit());
+        other.bound();
+        return other;
     }
 
     /** Begins a batch for a client with this version of the protocol and this limit. */
     void begin(boolean speaksResp3, long batchBytesMax) {
         resp3 = speaksResp3;
         limit(batchBytesMax);
+        unbound();
     }
 
     void countErrorsIn(CommandCounts ofLoop, CommandMetrics metricsOfLoop) {
@@ -276,12 +278,12 @@ final class Reply extends ReplyBuffer implements Replies {
     void large(LargeValue value, int from, int length) {
         try {
             header('$', length);
-            budget.take(length);
+
         } catch (Throwable failed) {
             value.close();
             throw failed;
         }
-        append(new ReplyPart.LargeRange(value, from, length, budget));
+        append(new ReplyPart.LargeRange(value, from, length));
         crLf();
     }
 

@@ -23,6 +23,7 @@ abstract sealed class ReplyBuffer permits Reply {
     private static final int LEVELS_MAX = 8;
 
     final ByteBufAllocator allocator;
+    final ReplyLimit guard;
     private List<ReplyPart> parts = new ArrayList<>();
     private @Nullable ByteBuf segment;
     private long segmentStart;
@@ -31,7 +32,9 @@ abstract sealed class ReplyBuffer permits Reply {
 
     private long limit;
     private long partBytes;
+    private long memory;
     private long bytesMax = Long.MAX_VALUE;
+    private long memoryMax = Long.MAX_VALUE;
 
     private int markParts;
     private long markAt;
@@ -40,12 +43,34 @@ abstract sealed class ReplyBuffer permits Reply {
 
     private int levels;
 
-    ReplyBuffer(ByteBufAllocator allocator) {
+    ReplyBuffer(ByteBufAllocator allocator, ReplyLimit guard) {
+        this.guard = guard;
         this.allocator = allocator;
     }
 
-    void limit(long batchBytesMax) {
-        bytesMax = batchBytesMax;
+    /** Sets the memory that the reply of one command may take. */
+    void limit(long commandBytesMax) {
+        bytesMax = commandBytesMax;
+    }
+
+    /** Applies the {@link #limit} to a command that begins. */
+    void beginCommand() {
+        guard.beginCommand();
+        bound();
+    }
+
+    /** Applies the {@link #limit} from here on, until {@link #unbound}. */
+    void bound() {
+        memoryMax = memory + (limit - segmentStart) + bytesMax;
+    }
+
+    void unbound() {
+        memoryMax = Long.MAX_VALUE;
+    }
+
+    /** The memory of the complete parts. */
+    long memory() {
+        return memory;
     }
 
     long limit() {
@@ -60,7 +85,7 @@ abstract sealed class ReplyBuffer permits Reply {
     /** An address where this number of bytes can be written, at most {@link #SEGMENT_BYTES}; see {@link #wrote}. */
     long reserve(int bytes) {
         if (limit - at < bytes) {
-            nextSegment();
+            nextSegment(bytes);
         }
         return at;
     }
@@ -88,14 +113,17 @@ abstract sealed class ReplyBuffer permits Reply {
         }
     }
 
-    private void nextSegment() {
-        int bytes = segment == null && parts.isEmpty() ? SEGMENT_BYTES : SEGMENT_BYTES_MAX;
+    private void nextSegment(int needed) {
+        // Often only a header follows a large value.
+        int bytes = segment != null
+                ? Math.min(SEGMENT_BYTES_MAX, 4 * segment.capacity())
+                : parts.isEmpty() ? SEGMENT_BYTES : 0;
         closeSegment();
-        if (partBytes > bytesMax) {
-            throw new BufferLimitException("resp.output_buffer_bytes_max");
+        if (memory > memoryMax) {
+            guard.exceeded();
         }
         // A segment has space for the largest value that is copied, with its header and end.
-        open(allocator.directBuffer(bytes + 2 * HEADER_BYTES_MAX));
+        open(MallocBuffer.allocate(allocator, Math.max(needed, bytes + 2 * HEADER_BYTES_MAX), memory));
     }
 
     private void open(ByteBuf buffer) {
@@ -116,6 +144,7 @@ abstract sealed class ReplyBuffer permits Reply {
     private void add(ReplyPart part) {
         parts.add(part);
         partBytes += part.bytes();
+        memory += part.memory();
         forgetSegment();
     }
 
@@ -197,10 +226,12 @@ abstract sealed class ReplyBuffer permits Reply {
         for (int last = parts.size() - 1; last > markParts; last--) {
             ReplyPart part = parts.remove(last);
             partBytes -= part.bytes();
+            memory -= part.memory();
             part.release();
         }
         ReplyPart first = parts.remove(markParts);
         partBytes -= first.bytes();
+        memory -= first.memory();
         if (markAt != 0 && first instanceof ReplyPart.Text text) {
             open(text.buffer());
             at = markAt;
@@ -227,17 +258,18 @@ abstract sealed class ReplyBuffer permits Reply {
         List<ReplyPart> taken = parts;
         parts = new ArrayList<>();
         partBytes = 0;
+        memory = 0;
         return taken;
     }
 
-    /** Copies everything to the heap, and drops it here. */
+    /** Copies everything to the heap. */
     byte[] toArray() {
         byte[] all = new byte[Math.toIntExact(bytes())];
         int filled = 0;
-        for (ReplyPart part : take()) {
+        closeSegment();
+        for (ReplyPart part : parts) {
             part.copyTo(all, filled);
             filled += (int) part.bytes();
-            part.release();
         }
         return all;
     }
@@ -247,6 +279,7 @@ abstract sealed class ReplyBuffer permits Reply {
         releaseSegment();
         parts.forEach(ReplyPart::release);
         parts.clear();
+        memory = 0;
         partBytes = 0;
     }
 

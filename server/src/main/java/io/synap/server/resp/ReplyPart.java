@@ -11,6 +11,11 @@ sealed interface ReplyPart {
     /** The number of bytes to send. */
     long bytes();
 
+    /** The memory that it takes until it is sent. Stored data that it refers to does not count. */
+    default long memory() {
+        return 1024L + (this instanceof Text text ? text.buffer().capacity() : 0);
+    }
+
     void release();
 
     void copyTo(byte[] target, int at);
@@ -68,7 +73,7 @@ sealed interface ReplyPart {
     }
 
     /** A part of a large value, kept alive until it is sent. */
-    record LargeRange(LargeValue value, int from, int length, LargeValueBudget budget) implements ReplyPart {
+    record LargeRange(LargeValue value, int from, int length) implements ReplyPart {
         @Override
         public long bytes() {
             return length;
@@ -77,7 +82,6 @@ sealed interface ReplyPart {
         @Override
         public void release() {
             value.close();
-            budget.give(length);
         }
 
         @Override

@@ -101,7 +101,7 @@ final class RequestBuffer {
     }
 
     private ByteBuf resize(ByteBuf current, int capacity) {
-        ByteBuf other = allocator.directBuffer(capacity);
+        ByteBuf other = MallocBuffer.allocate(allocator, capacity, 0);
         other.writeBytes(current);
         current.release();
         buffer = other;

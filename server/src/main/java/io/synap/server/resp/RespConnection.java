@@ -33,7 +33,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         this.client = client;
         this.stops = new ConnectionStops(this, context.executor());
         this.output = new ConnectionOutput(loop, context, client);
-        this.buffers = new ConnectionBuffers(context.channel(), loop.shared());
+        this.buffers = new ConnectionBuffers(context.channel(), loop.shared(), client.id());
         int requestBytesMax = loop.settings().limits().requestBytesMax();
         this.input =
                 new ConnectionInput(this, new RequestBuffer(context.alloc(), buffers::trustedBytes, requestBytesMax));
@@ -94,6 +94,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         try {
             if (!isClosing()) {
                 received(in);
+                stops.throttle();
             }
         } catch (Throwable fault) {
             failed(fault);
@@ -135,6 +136,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         try {
             if (context.channel().isActive()) {
                 flush();
+                settle();
             }
         } catch (BufferLimitException limit) {
             refuseArriving(limit);
@@ -175,6 +177,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
     }
 
     private void updateReading() {
+        settle();
         boolean ahead = !isClosing() && !isOutputFull() && input.takesMore();
         boolean read = !input.isEnded() && (ahead || !isBlocked() || stops.has(ConnectionStops.REFUSED));
         if (context.channel().config().isAutoRead() != read) {
@@ -314,9 +317,6 @@ final class RespConnection extends HalfCloseHandler implements Caller {
             loop.onceSynced(awaited, this::resume);
         }
         drain();
-        if (unsentBytes() > loop.settings().outputBytesMax()) {
-            throw new BufferLimitException("resp.output_buffer_bytes_max");
-        }
     }
 
     private long unsentBytes() {
@@ -348,6 +348,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
             drain();
             flush();
             own.checkUnread(unsentBytes(), loop.now());
+            buffers.checkPushed();
         } catch (BufferLimitException limit) {
             failed(limit);
         }
@@ -369,6 +370,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ignored) {
         if (context.channel().isWritable()) {
+            client.active(loop.now());
             // Later, because this may be called within a write of this connection.
             TimeSlices.next(context.executor(), this::resume);
         }
@@ -388,7 +390,9 @@ final class RespConnection extends HalfCloseHandler implements Caller {
             if (subscriptions != null) {
                 subscriptions.checkUnread(unsentBytes(), nowMillis);
             }
-            if (buffers.isStalled(nowMillis, isBlocked() ? 0 : input.length())) {
+            settle();
+            if (buffers.isStalled(
+                    nowMillis, output.written(), isBlocked() ? 0 : input.length() + client.queuedBytes())) {
                 throw new BufferLimitException("resp.output_stall_seconds");
             }
         } catch (BufferLimitException limit) {
@@ -400,6 +404,15 @@ final class RespConnection extends HalfCloseHandler implements Caller {
     public void gathered(long bytes) {
         buffers.gathered(bytes);
         account();
+    }
+
+    @Override
+    public void nextSlice(Runnable slice) {
+        stops.nextSlice(slice);
+    }
+
+    void settle() {
+        buffers.settle(output.heldBytes(), stops.has(ConnectionStops.SUSPENDED));
     }
 
     // The end

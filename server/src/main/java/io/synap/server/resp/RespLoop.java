@@ -8,7 +8,6 @@ import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespParser;
 import io.synap.server.kv.KvCommands;
 import io.synap.server.logging.LogContext;
-import io.synap.server.logging.LoggedRequest;
 import io.synap.server.node.Access;
 import io.synap.server.node.Node;
 import io.synap.server.node.ReplicaGate;
@@ -89,7 +88,8 @@ final class RespLoop {
         this.replicas = new ReplicaGate(shared.node(), eventLoop);
         this.tracing = metrics.tracing();
         this.pauses = new PauseGate(shared, access, eventLoop);
-        this.reply = new Reply(allocator, new LargeValueBudget(settings.largeBytesMax()));
+        this.reply = new Reply(allocator, new ReplyLimit(access, tunnels != null));
+        reply.limit(settings.outputBytesMax());
         reply.countErrorsIn(counts, metrics);
         this.commands = CommandTable.create(shared, reply, access, metrics);
         this.fastPath = new FastPath(access, shared.control(), commands, reply, metrics, counts, settings);
@@ -201,9 +201,7 @@ final class RespLoop {
 
     /** A separate reply, to collect results whose number is not known yet. */
     Reply newReply(boolean resp3) {
-        Reply separate = reply.sibling();
-        separate.begin(resp3, settings.outputBytesMax());
-        return separate;
+        return reply.sibling(resp3);
     }
 
     void opened(RespConnection connection) {
@@ -282,6 +280,7 @@ final class RespLoop {
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
         fastPath.beginBatch(connection.client());
         ConnectionStops stops = connection.stops();
+        int sliceBytes = shared.buffers().isShort() ? ConnectionBuffers.SPARED_BYTES : SLICE_BYTES;
         long at = start;
         executing = true;
         try {
@@ -293,10 +292,11 @@ final class RespLoop {
                 }
                 at = next;
                 connection.appendMessages(reply);
-                if (reply.bytes() >= SLICE_BYTES) {
+                if (reply.bytes() >= sliceBytes) {
                     slow.endRun(connection, System.nanoTime(), end);
                     endBatch(connection);
                     connection.flush();
+                    stops.throttle();
                     if (connection.isBlocked()) {
                         break;
                     }
@@ -369,6 +369,7 @@ final class RespLoop {
             reply.mark();
             boolean answered;
             try {
+                reply.beginCommand();
                 answered = attempt.answer(reply, false);
             } catch (ShardBusyException busy) {
                 throw busy;
@@ -376,6 +377,8 @@ final class RespLoop {
                 reply.rewind();
                 reply.error(error);
                 answered = true;
+            } finally {
+                reply.unbound();
             }
             noteWrites(connection);
             access.endBatch();
@@ -480,18 +483,5 @@ final class RespLoop {
         boolean done = dispatcher.execute(connection, arguments);
         commandCount += done ? 1 : 0;
         return done;
-    }
-
-    /** A traced batch in log lines. The Redis protocol has no ids of requests. */
-    private record TracedBatch(RequestSpan span) implements LoggedRequest {
-        @Override
-        public String requestId() {
-            return "";
-        }
-
-        @Override
-        public String correlationId() {
-            return "";
-        }
     }
 }

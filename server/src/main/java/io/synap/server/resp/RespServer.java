@@ -69,6 +69,11 @@ public final class RespServer {
         return (access, loop, replyBytesMax) -> new LocalCommands(shared, metrics.get(), access, loop, replyBytesMax);
     }
 
+    /** Ends the long script; waits for one that has written, for at most its time limit. Not for event loops. */
+    public void finishScript() {
+        shared.scripts().stop().join();
+    }
+
     /** Ends long scripts, stops listening and closes all connections. */
     public Future<Void> stop() {
         return Future.fromCompletionStage(shared.scripts().stop()).compose(_ -> undeploy());
@@ -101,6 +106,10 @@ public final class RespServer {
     /** The buffers of all connections. */
     BufferBudget buffers() {
         return shared.buffers();
+    }
+
+    Overdraft replyOverdraft() {
+        return shared.replyOverdraft;
     }
 
     /** The number of open connections. */

@@ -13,12 +13,11 @@ import io.synap.server.stream.StreamLimits;
  * @param tuning settings that can change while the server runs
  * @param heldBytesMax maximum output that waits for an fsync; above it the socket is not read
  * @param outputWaitBytes unread replies of a client above which its requests wait
- * @param outputBytesMax unread replies of a client above which its connection is closed
+ * @param outputBytesMax maximum buffered size of a reply
  * @param outputStallMillis time after which the connection of a client that reads nothing is closed; 0: never
  * @param pushBytesMax unread messages of a subscriber above which its connection is closed
  * @param buffersBytesMax maximum size of the buffers of all connections
  * @param heldBatchesMax maximum number of batches that wait for an fsync; above it the socket is not read
- * @param largeBytesMax maximum size of large values that are being sent, per event loop
  * @param streams limits of rooms
  * @param queues limits of queues
  */
@@ -35,7 +34,7 @@ public record RespSettings(
         long pushBytesMax,
         long buffersBytesMax,
         int heldBatchesMax,
-        long largeBytesMax,
+
         StreamLimits streams,
         QueueLimits queues) {
     private static final int MEBIBYTE = 1024 * 1024;
@@ -55,7 +54,6 @@ public record RespSettings(
                 32L * MEBIBYTE,
                 128L * MEBIBYTE,
                 64,
-                256L * MEBIBYTE,
                 StreamLimits.DEFAULTS,
                 new QueueLimits(MEBIBYTE, 10_000));
     }

@@ -29,6 +29,11 @@ final class RespShared {
     private final AclLog aclLog = new AclLog();
     private final WrongProtocolLog misdirected = new WrongProtocolLog();
     private final BufferBudget buffers;
+
+    // Separate, so that a slow upload holds up no reply.
+    final Overdraft requestOverdraft = new Overdraft();
+    final Overdraft replyOverdraft = new Overdraft();
+
     private volatile RespTuning tuning;
     private volatile @Nullable Pause pause;
     private volatile int port;

@@ -35,7 +35,7 @@ final class ScriptCommands {
                         .add(
                                 "KILL",
                                 2,
-                                "Stop the long scripts that have not written.",
+                                "Stop the long script if it has not written.",
                                 call -> scripts.kill(call, false)));
     }
 

@@ -1,20 +1,16 @@
 package io.synap.server.resp;
 
 import io.synap.protocol.Slots;
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
 import io.synap.server.command.CommandFlag;
 import io.synap.server.command.CommandSpec;
 import io.synap.server.command.Family;
 import io.synap.server.node.Access;
-import io.synap.server.script.Control;
 import io.synap.server.script.Interpreter;
 import io.synap.server.script.Invocation;
 import io.synap.server.script.Output;
 import io.synap.server.script.Script;
 import io.synap.server.script.ScriptFlag;
-import io.synap.server.script.ScriptLimits;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.random.RandomGenerator;
@@ -22,12 +18,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs scripts and functions on one event loop, and passes long ones to a {@link ScriptJob}. Confined to that loop. */
 final class ScriptRunner {
-    private static final int LEAVE_MILLIS = 10;
 
     private final Scripts scripts;
     private final RandomGenerator random;
     private @Nullable Interpreter interpreter;
-    private @Nullable ScriptCalls spare;
+    private @Nullable ScriptCalls calls;
+
+    /** Compiles code while a script is suspended. */
+    private @Nullable Interpreter compiler;
 
     ScriptRunner(Scripts scripts, RandomGenerator random) {
         this.random = random;
@@ -39,11 +37,18 @@ final class ScriptRunner {
         return spec.family() == Family.SCRIPT && spec.keys().any() && !spec.has(CommandFlag.READONLY);
     }
 
+    /** An interpreter that runs no script. */
     Interpreter interpreter() {
         if (interpreter == null) {
             interpreter = new Interpreter();
         }
-        return interpreter;
+        if (!interpreter.isSuspended()) {
+            return interpreter;
+        }
+        if (compiler == null) {
+            compiler = new Interpreter();
+        }
+        return compiler;
     }
 
     /** Checks the permissions on the declared keys before anything else, as Redis does. */
@@ -97,23 +102,28 @@ final class ScriptRunner {
         Invocation invocation = new Invocation(
                 script, function, call.arguments(), keys, call.reply().isResp3(), random.nextLong());
         Access access = call.access();
-        boolean mayLeave = !access.isInUnit();
-        ScriptCalls calls = spare == null ? new ScriptCalls(call.loop()) : spare;
-        spare = calls;
-        calls.begin(call.caller(), readsOnly, mayLeave ? interpreter().control() : null, slot, SameSlot.binds(flags));
+        boolean mayYield = !access.isInUnit();
+        // It throws while another script is suspended.
         access.begin(shards, true);
+        Interpreter running = interpreter();
         try {
-            if (!runHere(invocation, calls, mayLeave ? LEAVE_MILLIS : Control.NEVER)
-                    && leave(call, invocation, calls, shards)) {
-                return;
+            if (calls == null) {
+                calls = new ScriptCalls(call.loop(), running.control());
+            }
+            calls.begin(call.caller(), readsOnly, slot, SameSlot.binds(flags));
+            if (!running.run(invocation, calls, mayYield, scripts.limits())) {
+                if (scripts.start(() -> new ScriptJob(call, running, function))) {
+                    return;
+                }
+                var _ = running.resume(false);
             }
         } finally {
-            // The unit has ended or belongs to a job if the script has left.
-            if (access.isInUnit()) {
+            call.loop().atomic().endScript();
+            if (!running.isSuspended()) {
                 access.commit();
             }
         }
-        reply(call.reply(), interpreter().result());
+        reply(call.reply(), running.result());
     }
 
     private static void checkFlags(Call call, Set<ScriptFlag> flags, boolean isReadCommand) {
@@ -132,34 +142,8 @@ final class ScriptRunner {
         }
     }
 
-    private boolean runHere(Invocation invocation, ScriptCalls calls, int leaveMillis) {
-        ScriptLimits limits = scripts.limits();
-        return interpreter()
-                .run(invocation, calls, leaveMillis, Math.min(limits.loopMillisMax(), limits.millisMax()), limits);
-    }
-
-    /** Starts a stopped script again. Returns false if it has run on the event loop, because no worker is free. */
-    private boolean leave(Call call, Invocation invocation, ScriptCalls calls, long shards) {
-        calls.restart(true);
-        if (!calls.hasWritten()) {
-            call.access().commit();
-        }
-        if (scripts.start(
-                !calls.hasWritten(),
-                call.arguments().bytesFrom(0),
-                () -> new ScriptJob(call.loop(), invocation, calls, shards, scripts.limits()))) {
-            spare = null;
-            return true;
-        }
-        if (!calls.hasWritten()) {
-            throw new SynapException(ErrorCode.OVERLOADED, "too many long scripts are running; retry later");
-        }
-        calls.restart(false);
-        var _ = runHere(invocation, calls, Control.NEVER);
-        return false;
-    }
-
     static void reply(Reply reply, Output result) {
+        reply.unbound();
         if (Memory.getByte(result.address()) == '-') {
             reply.error(
                     new String(Memory.toArray(result.address() + 1, result.length() - 3), StandardCharsets.ISO_8859_1));

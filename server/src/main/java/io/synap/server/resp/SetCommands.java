@@ -77,7 +77,7 @@ final class SetCommands {
                             storeFlags,
                             deadline,
                             version,
-                            returnOld ? old.in(shard(call)) : Access.noSink());
+                            returnOld ? sink(call) : Access.noSink());
         } catch (SynapException refused) {
             old.drop();
             throw refused;
@@ -97,11 +97,27 @@ final class SetCommands {
         }
     }
 
+    private OldValue sink(Call call) {
+        reserveValue(call);
+        return old.in(shard(call));
+    }
+
+    /** Another transport converts the whole value, which can fail. So that is tried before the write. */
+    private static void reserveValue(Call call) {
+        if (!call.hasConnection()
+                && !call.loop().atomic().isCapturing()
+                && call.access().isPresent(call.key(1), call.length(1))
+                && KeyReader.value(call, 1, call.reply())) {
+            call.reserveReply();
+            call.reply().rewind();
+        }
+    }
+
     private void getAndDelete(Call call) {
         NativeRange key = call.nameAt(1);
         call.access().readsOld();
         try {
-            Outcome outcome = call.kv().delete(key, RETURN_OLD, 0, old.in(shard(call)));
+            Outcome outcome = call.kv().delete(key, RETURN_OLD, 0, sink(call));
             if (call.rejected(outcome)) {
                 old.drop();
                 return;
@@ -124,6 +140,7 @@ final class SetCommands {
         if (expiry == null && !persist) {
             found = KeyReader.value(call, 1, call.reply());
         } else {
+            reserveValue(call);
             Shard shard = shard(call);
             found = call.kv().readAndExpire(key, deadline, entry -> reply.value(entry, shard));
         }

@@ -52,6 +52,7 @@ final class SlicedRead {
     private @Nullable Suspension suspension;
     private long nanos;
     private int position;
+    private long memory;
     /** The log position that must be synced before the reply is sent. */
     private long awaited;
 
@@ -99,22 +100,24 @@ final class SlicedRead {
         long began = System.nanoTime();
         try {
             loop.access().tick();
+            loop.call().reply().guard.beginCommand();
             connection.client().use(loop.access());
             while (position < parts.size() && System.nanoTime() - began < TimeSlices.SLICE_NANOS) {
                 slice(parts.get(position));
             }
             awaited = Math.max(awaited, loop.access().takeAwaited());
             connection.gathered(position == parts.size() ? 0 : bytes());
-        } catch (ShardAwayException | ShardBusyException away) {
-            if (away instanceof ShardBusyException busy && !busy.isOverdue()) {
+        } catch (SynapException refused) {
+            if (refused instanceof ShardBusyException busy && !busy.isOverdue()) {
                 awaited = Math.max(awaited, loop.access().takeAwaited());
                 busy.retry(loop.eventLoop(), this::turn);
                 return;
             }
-            SynapException error = away instanceof ShardAwayException moved
+            SynapException error = refused instanceof ShardAwayException moved
                     ? moved.withSlotOf(parts.stream().map(part -> part.room))
-                    : away;
+                    : refused;
             discard();
+            connection.gathered(0);
             Objects.requireNonNull(suspension).complete(0, reply -> reply.error(error));
             return;
         } catch (Throwable fault) {
@@ -124,7 +127,7 @@ final class SlicedRead {
         }
         nanos += System.nanoTime() - began;
         if (position < parts.size()) {
-            TimeSlices.next(loop.eventLoop(), this::turn);
+            connection.nextSlice(this::turn);
         } else {
             finish();
         }
@@ -132,6 +135,7 @@ final class SlicedRead {
 
     private void slice(Part part) {
         long next = -1;
+        long before = part.written.memory();
         try {
             Room room = reader.open(part.room);
             if (room != null && room.epoch() == part.epoch) {
@@ -145,6 +149,10 @@ final class SlicedRead {
             }
         } finally {
             reader.close();
+        }
+        memory += part.written.memory() - before;
+        if (memory > part.written.limit()) {
+            part.written.guard.exceeded();
         }
         part.next = next;
         if (next < 0 || part.left == 0) {

@@ -2,7 +2,6 @@ package io.synap.server.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.resp.RespArguments;
@@ -10,7 +9,6 @@ import io.synap.server.command.CommandFlag;
 import io.synap.server.command.CommandSpec;
 import io.synap.server.node.Access;
 import io.synap.server.node.KeyWatch;
-import io.synap.server.node.Unit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -24,6 +22,9 @@ final class Transaction {
     /** They can use keys that their arguments do not name. */
     private static final Set<String> UNDECLARED =
             Set.of("EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "FCALL", "FCALL_RO", "SORT", "SORT_RO");
+
+    /** A command can log more than its arguments, and must not meet the limit after others were executed. */
+    private static final int QUEUED_FACTOR = 2;
 
     private static final int CHUNK_BYTES_MIN = 512;
     private static final int CHUNK_BYTES_MAX = 1024 * 1024;
@@ -99,12 +100,7 @@ final class Transaction {
         if (grows > 0) {
             call.access().admitEntry(grows, 0, 0);
         }
-        if (count >= Unit.OPERATIONS_MAX || bytes >= Unit.BYTES_MAX / 2) {
-            throw new SynapException(
-                    ErrorCode.LIMIT_REACHED,
-                    "a transaction can have at most " + Unit.OPERATIONS_MAX + " commands and " + (Unit.BYTES_MAX >> 21)
-                            + " MiB");
-        }
+        call.access().transactionLimit().check(QUEUED_FACTOR * bytes, "the queued commands, which count twice,");
         if (failed) {
             return;
         }
@@ -131,7 +127,7 @@ final class Transaction {
     private void copy(RespArguments arguments, int size, ByteBufAllocator allocator) {
         if (chunks.isEmpty() || chunks.getLast().writableBytes() < size) {
             int room = Math.max(size, Math.clamp(capacity, CHUNK_BYTES_MIN, CHUNK_BYTES_MAX));
-            chunks.add(allocator.directBuffer(room, room));
+            chunks.add(MallocBuffer.allocate(allocator, room, capacity));
             capacity += room;
         }
         ByteBuf chunk = chunks.getLast();
@@ -153,7 +149,6 @@ final class Transaction {
      * the call {@link Call#isPostponed}.
      *
      * @throws SynapException if nothing was executed
-     * @throws BufferLimitException if everything was executed, but the replies are too large
      */
     void execute(Call call, @Nullable KeyWatch watch) {
         Access access = call.access();
@@ -180,40 +175,41 @@ final class Transaction {
         }
     }
 
+    /** After a reply that is too large no command is executed, because it could remove what that reply has. */
     private void executeAll(Call call) {
         Reply reply = call.reply();
         long limit = reply.limit();
-        boolean fits = true;
+        long before = reply.memory();
+        long allowed =
+                changes() ? Math.max(limit, call.access().transactionLimit().bytesMax()) : limit;
+        String refusal = null;
         RespArguments arguments = new RespArguments();
+        reply.unbound();
         reply.array(count);
         for (ByteBuf chunk : chunks) {
             long at = Addresses.of(chunk);
             for (long end = at + chunk.writerIndex(); at < end; ) {
                 at = read(at, arguments);
-                // The limit must not stop a command halfway, nor the commands after it.
-                reply.limit(limit + Math.min(reply.bytes(), Long.MAX_VALUE - limit));
-                fits &= executeOne(call, arguments) && reply.bytes() <= limit;
-                if (!fits) {
-                    reply.rewind();
+                reply.limit(allowed - (reply.memory() - before));
+                if (refusal != null) {
+                    reply.error(refusal);
+                } else if (!executeOne(call, arguments) || reply.memory() - before > allowed) {
+                    refusal = "ERR not executed: the replies exceed "
+                            + (allowed == limit ? "resp.output_buffer_bytes_max" : "limits.transaction_bytes_max");
                 }
             }
         }
         reply.limit(limit);
-        if (!fits) {
-            throw new BufferLimitException("resp.output_buffer_bytes_max");
-        }
     }
 
     /** Returns false if its reply is too large. */
     private static boolean executeOne(Call call, RespArguments arguments) {
         try {
-            call.loop().atomic().execute(call.caller(), arguments);
+            return call.loop().atomic().execute(call.caller(), arguments);
         } catch (SynapException busy) {
             call.reply().error(busy);
-        } catch (BufferLimitException tooLarge) {
-            return false;
+            return true;
         }
-        return true;
     }
 
     private static long read(long start, RespArguments arguments) {

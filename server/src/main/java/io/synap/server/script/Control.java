@@ -4,48 +4,62 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits and stops the script that an interpreter runs. Thread-safe.
+ * Limits, preempts and stops the script that an interpreter runs. Thread-safe.
  *
  * <p>A script is stopped by making Lua's own {@code lua_error} the hook of every instruction, so that no Java frame is crossed and
  * {@code pcall} cannot continue. Lua allocates without Java until the {@link Watchdog} first sees a script, or until the script could
  * allocate much in one step; from then on each allocation is checked.
+ *
+ * <p>A script is preempted by a hook that yields. Each of its nested coroutines has that hook, so they yield one after the other.
  */
 public final class Control {
-    public static final int NEVER = Integer.MAX_VALUE;
 
     private static final int ON_RETURN = 2;
-    private static final int ON_EVERYTHING = 1 | ON_RETURN | 8;
+    private static final int ON_COUNT = 8;
+    private static final int ON_EVERYTHING = 1 | ON_RETURN | ON_COUNT;
     private static final int COUNT_KIB = 3;
+    private static final int SET_PAUSE = 6;
+    private static final int SET_SPEED = 7;
 
     /** Lua ends the process if it cannot allocate a message for a coroutine that is not running. */
     private static final int ALWAYS_GRANTED_BYTES = 1024;
 
     private static final int COROUTINES_MAX = 200;
 
-    /** After this multiple of its time, a script leaves even if its thread has hardly run. */
-    private static final int PATIENCE = 20;
+    /** Instructions between two attempts to yield. A prime, so that they reach different places of a loop. */
+    private static final int YIELD_INSTRUCTIONS = 97;
 
+    /** The coroutine of the script, and those that it has resumed. */
     private final long[] threads = new long[COROUTINES_MAX + 1];
+
     private volatile @Nullable Stop reason;
-    private volatile @Nullable Stop demanded;
-    private int leaveMillis;
-    private int millisMax;
-    private long bytesMax;
+    private volatile boolean isInCommand;
+    private ScriptLimits limits = ScriptLimits.DEFAULTS;
+    private long state;
     private int slot;
     private int depth;
     private long plainAllocator;
     private boolean isRunning;
     private boolean isGuarded;
-    private boolean isSeen;
+    private boolean hasWritten;
+    private boolean mayYield;
+    private boolean mustYield;
+    private boolean isSuspended;
+
+    /** The coroutine whose hook raises an error; 0 for none. */
+    private long raising;
+
+    // When the watchdog has first seen the script and its present slice; 0 if it has not.
     private long seenNanos;
-    private long seenCpuNanos;
-    private long threadId;
+    private long sliceSeenNanos;
+    private long watchedNanos;
 
     // Used only by the thread of the interpreter.
     /** Whether no Java frame lies between the allocator and the next protected call. */
     boolean mayRefuse;
 
     private boolean hasRefused;
+    private boolean collectsEarly;
 
     private static final class Native {
         static final long ERROR = NativeLua.address("lua_error");
@@ -53,8 +67,8 @@ public final class Control {
 
     Control() {}
 
-    synchronized void attach(long state, int ownSlot) {
-        threads[0] = state;
+    synchronized void attach(long main, int ownSlot) {
+        state = main;
         slot = ownSlot;
         hasRefused = false;
         plainAllocator = Lua.allocator(state, 0);
@@ -62,15 +76,34 @@ public final class Control {
         Lua.setAllocator(state, plainAllocator, slot);
     }
 
-    synchronized void begin(int leaveAfterMillis, int millis, long bytes) {
-        leaveMillis = leaveAfterMillis;
-        millisMax = millis;
-        bytesMax = bytes;
+    synchronized void begin(long thread, boolean yields, ScriptLimits next) {
+        threads[0] = thread;
+        limits = next;
         reason = null;
-        isSeen = false;
-        seenCpuNanos = 0;
-        threadId = Thread.currentThread().threadId();
+        raising = 0;
+        seenNanos = 0;
+        hasWritten = false;
         isRunning = true;
+        beginSlice(yields);
+    }
+
+    synchronized void resume(boolean yields) {
+        beginSlice(yields);
+    }
+
+    private void beginSlice(boolean yields) {
+        mayYield = yields;
+        mustYield = false;
+        isSuspended = false;
+        sliceSeenNanos = 0;
+    }
+
+    synchronized void suspend() {
+        isSuspended = true;
+    }
+
+    ScriptLimits limits() {
+        return limits;
     }
 
     /** Returns whether the script may have allocated much. After this call no other thread uses the state of Lua. */
@@ -82,8 +115,9 @@ public final class Control {
         // The coroutines of a stopped script would keep their memory.
         leave(frame, 0);
         isGuarded = false;
+        collectEarly(false);
         Lua.setHook(threads[0], 0, 0, 0);
-        Lua.setAllocator(threads[0], plainAllocator, slot);
+        Lua.setAllocator(state, plainAllocator, slot);
         return true;
     }
 
@@ -96,10 +130,20 @@ public final class Control {
         return reason;
     }
 
-    /** Changes the time after which the script is stopped with {@link Stop#LEAVE}; false if it was stopped already. */
-    public synchronized boolean leaveAfter(int millis) {
-        leaveMillis = millis;
+    /** The time of a command does not count for {@link Stop#LOOP_TIME} if the script can yield afterwards. */
+    public void inCommand(boolean executes) {
+        isInCommand = executes;
+    }
+
+    /** Called before the first write of a script; false if it was stopped. */
+    public synchronized boolean beginWriting() {
+        hasWritten = true;
         return reason == null;
+    }
+
+    /** Returns false, and lets the script continue, if it has written. */
+    public synchronized boolean stopUnlessWritten(Stop why) {
+        return !hasWritten && stop(why);
     }
 
     /** Stops the running script; false if there is none. */
@@ -115,16 +159,11 @@ public final class Control {
         return true;
     }
 
-    /** Stops the script in a moment, also if it has not started yet. It applies to every later script of the interpreter. */
-    public void demand(Stop why) {
-        demanded = why;
-    }
-
     /** Checks every further allocation of the script. */
     synchronized void guard() {
         if (isRunning && !isGuarded) {
             isGuarded = true;
-            Lua.setAllocator(threads[0], Interpreter.allocator(), slot);
+            Lua.setAllocator(state, Interpreter.allocator(), slot);
         }
     }
 
@@ -133,38 +172,60 @@ public final class Control {
         if (!isRunning) {
             return false;
         }
-        seenNanos = isSeen ? seenNanos : nowNanos;
-        isSeen = true;
+        seenNanos = seenNanos == 0 ? nowNanos : seenNanos;
+        long commandNanos = mayYield && isInCommand ? nowNanos - watchedNanos : 0;
+        sliceSeenNanos = sliceSeenNanos == 0 || isSuspended ? nowNanos : sliceSeenNanos + commandNanos;
+        watchedNanos = nowNanos;
         guard();
-        long millis = TimeUnit.NANOSECONDS.toMillis(nowNanos - seenNanos);
-        Stop wanted = demanded;
-        if (wanted != null) {
-            stop(wanted);
-        } else if (reason != null || millis >= millisMax || hasToLeave(millis)) {
-            // Setting a hook races with the counter of the running thread, so it is repeated.
-            stop(leaveMillis < millisMax ? Stop.LEAVE : Stop.TIME);
+        // Setting a hook races with the counter of the running thread, so it is repeated.
+        if (reason != null || TimeUnit.NANOSECONDS.toMillis(nowNanos - seenNanos) >= limits.millisMax()) {
+            stop(Stop.TIME);
+        } else if (TimeUnit.NANOSECONDS.toMillis(nowNanos - sliceSeenNanos) >= limits.loopMillisMax()) {
+            stop(Stop.LOOP_TIME);
+        } else if (mayYield && !isSuspended && seenNanos != nowNanos) {
+            preempt();
         }
         return true;
     }
 
-    /** A short script whose thread has lost its core would gain nothing from a second start. */
-    private boolean hasToLeave(long millis) {
-        if (millis < leaveMillis / 2) {
-            return false;
+    private void preempt() {
+        mustYield = true;
+        for (int i = 0; i <= depth; i++) {
+            if (threads[i] != raising) {
+                Lua.setHook(threads[i], Interpreter.yieldHook(), ON_COUNT, 1);
+            }
         }
-        long cpuNanos = Watchdog.cpuNanos(threadId);
-        seenCpuNanos = seenCpuNanos == 0 ? cpuNanos : seenCpuNanos;
-        return TimeUnit.NANOSECONDS.toMillis(cpuNanos - seenCpuNanos) >= leaveMillis / 2
-                || millis >= (long) PATIENCE * leaveMillis;
+    }
+
+    /** The hook of {@link #preempt}. It removes itself in the next slice. */
+    synchronized void yieldIfDue(long thread) {
+        if (reason != null) {
+            return;
+        }
+        Lua.setHook(thread, Interpreter.yieldHook(), mustYield ? ON_COUNT : 0, YIELD_INSTRUCTIONS);
+        if (mustYield) {
+            Lua.tryYield(thread);
+        }
     }
 
     long usedBytes() {
-        return (long) Lua.collect(threads[0], COUNT_KIB, 0) << 10;
+        return (long) Lua.collect(state, COUNT_KIB, 0) << 10;
+    }
+
+    /** By default Lua lets the garbage grow as large as the live data, which would halve the limit. */
+    private void collectEarly(boolean isEarly) {
+        collectsEarly = isEarly;
+        Lua.collect(state, SET_PAUSE, isEarly ? 115 : 200);
+        Lua.collect(state, SET_SPEED, isEarly ? 1000 : 200);
     }
 
     long allocate(long block, long oldSize, long size) {
         if (size > oldSize) {
-            if (reason == null && usedBytes() + size - oldSize > bytesMax) {
+            long used = usedBytes() + size - oldSize;
+            if (!collectsEarly && used > limits.bytesMax() / 4) {
+                collectEarly(true);
+            }
+            if (reason == null && used > limits.bytesMax()) {
                 stop(Stop.MEMORY);
             }
             if (reason != null && mayRefuse && size > ALWAYS_GRANTED_BYTES) {
@@ -176,17 +237,19 @@ public final class Control {
     }
 
     /** Raises the value on top of the stack as an error when the running Java function has returned. */
-    synchronized void raise(long state) {
+    synchronized void raise(long thread) {
         guard();
         if (reason == null) {
-            Lua.setHook(state, Native.ERROR, ON_RETURN, 0);
+            raising = thread;
+            Lua.setHook(thread, Native.ERROR, ON_RETURN, 0);
         }
     }
 
     /** Ends {@link #raise}. */
-    synchronized void caught(long state) {
-        if (reason == null) {
-            Lua.setHook(state, 0, 0, 0);
+    synchronized void caught(long thread) {
+        if (reason == null && raising == thread) {
+            raising = 0;
+            Lua.setHook(thread, 0, 0, 0);
         }
     }
 
@@ -213,6 +276,7 @@ public final class Control {
     }
 
     synchronized void leave(Frame frame, int outer) {
+        raising = 0;
         for (; depth > outer; depth--) {
             frame.pushNil();
             Lua.setAt(frame.state, Lua.REGISTRY, depth);

@@ -223,7 +223,7 @@ final class Frame {
 
     /** As {@link #caller}, for the innermost function of a script. */
     String innermostPlace() {
-        for (int level = 1; level < LEVELS_MAX && Lua.findFrame(state, level, cellAddress) != 0; level++) {
+        for (int level = 0; level < LEVELS_MAX && Lua.findFrame(state, level, cellAddress) != 0; level++) {
             String place = place();
             if (!place.isEmpty()) {
                 return place;

@@ -24,14 +24,23 @@ public final class Interpreter {
     private static final int COMPILE = 3;
     private static final int LOAD_LIBRARY = 4;
     private static final int COMPILED = 5;
-    private static final int BOTTOM = COMPILED + ArgumentTables.PLACES;
+    private static final int COROUTINE = 6;
+    private static final int BOTTOM = COROUTINE + ArgumentTables.PLACES;
+
+    /** The place in the registry with the slot of the interpreter. */
+    private static final int SLOT = 0;
 
     private final Control control = new Control();
-    private final Output result = new Output();
+    private Output result = new Output();
     private final Map<String, Integer> compiled = new HashMap<>();
     private @Nullable Parts parts;
     private long compiledBytes;
     private @Nullable Throwable fault;
+
+    /** The coroutine in which scripts run; 0 if an error has ended it. */
+    private long coroutine;
+
+    private @Nullable Invocation suspended;
 
     /** What belongs to one state. */
     private record Parts(
@@ -46,6 +55,15 @@ public final class Interpreter {
     private static final class Callbacks {
         static final long BUILTIN = NativeLua.callback(MethodHandles.lookup(), "builtin", "(J)I");
         static final long ALLOCATE = NativeLua.callback(MethodHandles.lookup(), "allocate", "(JJJJ)J");
+        static final long YIELD = NativeLua.callback(MethodHandles.lookup(), "yieldIfDue", "(JJ)V");
+
+        @SuppressWarnings("unused") // Lua calls it.
+        private static void yieldIfDue(long thread, long event) {
+            Lua.getAt(thread, Lua.REGISTRY, SLOT);
+            int slot = (int) Lua.toNumber(thread, -1);
+            Lua.setTop(thread, -2);
+            Watchdog.running(slot).control.yieldIfDue(thread);
+        }
 
         @SuppressWarnings("unused") // Lua calls it.
         private static int builtin(long state) {
@@ -63,6 +81,10 @@ public final class Interpreter {
         return Callbacks.ALLOCATE;
     }
 
+    static long yieldHook() {
+        return Callbacks.YIELD;
+    }
+
     public Control control() {
         return control;
     }
@@ -70,6 +92,13 @@ public final class Interpreter {
     /** The reply of the last script in the Redis protocol; it can be an error. */
     public Output result() {
         return result;
+    }
+
+    /** As {@link #result}; later scripts do not change it. */
+    public Output takeResult() {
+        Output taken = result;
+        result = new Output();
+        return taken;
     }
 
     /** @throws SynapException if it is not valid Lua */
@@ -93,7 +122,7 @@ public final class Interpreter {
         own.sandbox().begin(null, 0);
         own.sandbox().registered().clear();
         own.arguments().forget();
-        begin(own, Control.NEVER, LOAD_MILLIS_MAX, limits);
+        begin(own, own.state(), false, new ScriptLimits(LOAD_MILLIS_MAX, LOAD_MILLIS_MAX, limits.bytesMax()));
         String error = "";
         int index = compiled.size() + 1;
         try {
@@ -132,48 +161,97 @@ public final class Interpreter {
     /**
      * Runs a script or function; see {@link #result}.
      *
-     * @param leaveMillis the time after which it is stopped with {@link Stop#LEAVE}, or {@link Control#NEVER}
-     * @return false if there is no result, because it was stopped with LEAVE
+     * @param mayYield whether it is preempted after a few milliseconds
+     * @return false if it has yielded; then only {@link #resume} may follow
      * @throws SynapException if it cannot be compiled
      */
-    public boolean run(Invocation call, Host host, int leaveMillis, int millisMax, ScriptLimits limits) {
+    public boolean run(Invocation call, Host host, boolean mayYield, ScriptLimits limits) {
         Integer known = compiled.get(call.script().digest());
         int index = known != null ? known : load(call.script(), !call.function().isEmpty(), limits);
         Parts own = Objects.requireNonNull(parts);
         own.sandbox().begin(host, call.seed());
-        begin(own, leaveMillis, millisMax, limits);
+        if (coroutine == 0) {
+            coroutine = Lua.pushThread(own.state());
+            Lua.replace(own.state(), COROUTINE);
+        }
+        begin(own, coroutine, mayYield, limits);
+        if (call.script().joinsMuch()) {
+            control.guard();
+        }
+        result.clear();
+        return slice(own, call, index);
+    }
+
+    /** Continues the script that has yielded, as {@link #run}. */
+    public boolean resume(boolean mayYield) {
+        control.resume(mayYield);
+        return slice(Objects.requireNonNull(parts), Objects.requireNonNull(suspended), 0);
+    }
+
+    public boolean isSuspended() {
+        return suspended != null;
+    }
+
+    /** @param index of the compiled script; 0 if it has started */
+    private boolean slice(Parts own, Invocation call, int index) {
+        ScriptLimits limits = control.limits();
+        suspended = null;
         try {
-            if (call.script().joinsMuch()) {
-                control.guard();
+            int status = enter(own, index == 0 ? 0 : pushCall(own, call, index) + 1);
+            if (status == Lua.YIELDED) {
+                control.suspend();
+                suspended = call;
+                return false;
             }
-            result.clear();
-            if (call(own, pushCall(own, call, index))) {
-                own.sandbox().writeResult(result, call.resp3());
-            } else {
-                String place = own.sandbox().errorPlace();
-                fail(own.sandbox().error() + " script: " + call.name()
-                        + (place.isEmpty() ? "." : ", on @" + place + "."));
-            }
+            writeResult(own, call, status == 0);
         } catch (LuaError | Output.Full | OutOfMemoryError stopped) {
             control.stop(Stop.MEMORY);
         } finally {
-            end(own, limits);
+            if (suspended == null) {
+                end(own, limits);
+            }
         }
         Stop reason = control.reason();
-        if (reason != null && reason != Stop.LEAVE) {
-            fail("ERR " + explain(reason, millisMax, limits) + " script: " + call.name() + ".");
+        if (reason != null) {
+            fail("ERR " + explain(reason, limits) + " script: " + call.name() + ".");
         }
-        return reason != Stop.LEAVE;
+        return true;
     }
 
-    private static String explain(Stop reason, int millisMax, ScriptLimits limits) {
+    /** Resumes the coroutine with values from the stack: a function and its arguments, or none. */
+    private int enter(Parts own, int values) {
+        Lua.move(own.state(), coroutine, values);
+        control.mayRefuse = true;
+        int status = Lua.resume(coroutine, Math.max(0, values - 1));
+        control.mayRefuse = false;
+        own.frame().state = own.state();
+        return status;
+    }
+
+    private void writeResult(Parts own, Invocation call, boolean succeeded) {
+        if (succeeded) {
+            Lua.setTop(coroutine, 1);
+            Lua.move(coroutine, own.state(), 1);
+            own.sandbox().writeResult(result, call.resp3());
+            return;
+        }
+        long dead = coroutine;
+        coroutine = 0;
+        if (control.reason() == null) {
+            own.sandbox().failed(dead);
+            String place = own.sandbox().errorPlace();
+            fail(own.sandbox().error() + " script: " + call.name() + (place.isEmpty() ? "." : ", on @" + place + "."));
+        }
+    }
+
+    private static String explain(Stop reason, ScriptLimits limits) {
         return switch (reason) {
-            case TIME ->
-                "Script exceeded the time limit of " + millisMax + " ms (scripts."
-                        + (millisMax == limits.millisMax() ? "" : "loop_") + "time_millis_max)";
+            case TIME -> "Script exceeded the time limit of " + limits.millisMax() + " ms (scripts.time_millis_max)";
+            case LOOP_TIME ->
+                "Script exceeded the time limit of " + limits.loopMillisMax() + " ms (scripts.loop_time_millis_max)";
             case MEMORY -> memoryError(limits);
             case KILL -> "Script killed by user with SCRIPT KILL...";
-            case SHUTDOWN, LEAVE, FAULT -> "Script killed because the server stops";
+            case SHUTDOWN, FAULT -> "Script killed because the server stops";
         };
     }
 
@@ -243,10 +321,10 @@ public final class Interpreter {
         }
     }
 
-    private void begin(Parts own, int leaveMillis, int millisMax, ScriptLimits limits) {
+    private void begin(Parts own, long thread, boolean mayYield, ScriptLimits limits) {
         result.limit(limits.bytesMax());
         own.frame().out.limit(limits.bytesMax());
-        control.begin(leaveMillis, millisMax, limits.bytesMax());
+        control.begin(thread, mayYield, limits);
         Watchdog.begin(own.slot(), this);
     }
 
@@ -254,6 +332,10 @@ public final class Interpreter {
         boolean mayBeLarge = control.end(own.frame());
         Watchdog.end(own.slot());
         Lua.setTop(own.state(), BOTTOM);
+        if (coroutine == 0) {
+            own.frame().pushNil();
+            Lua.replace(own.state(), COROUTINE);
+        }
         if (mayBeLarge && control.reason() != null && (control.hasRefused() || control.reason() == Stop.MEMORY)) {
             close();
         } else if (mayBeLarge && control.usedBytes() > Math.min(KEPT_BYTES_MAX, limits.bytesMax() / 2)) {
@@ -284,9 +366,11 @@ public final class Interpreter {
             Frame frame = new Frame(control);
             frame.state = state;
             control.attach(state, slot);
+            frame.push(slot);
+            Lua.setAt(state, Lua.REGISTRY, SLOT);
             Sandbox sandbox = new Sandbox(frame, control);
             sandbox.install(Callbacks.BUILTIN, slot << 8, BOTTOM);
-            ArgumentTables arguments = new ArgumentTables(frame, GLOBALS, COMPILED + 1);
+            ArgumentTables arguments = new ArgumentTables(frame, GLOBALS, COROUTINE + 1);
             parts = new Parts(state, slot, frame, sandbox, arguments, CLEANER.register(this, closing(state, slot)));
         }
         return parts;
@@ -305,6 +389,7 @@ public final class Interpreter {
             parts.cleanable().clean();
         }
         parts = null;
+        coroutine = 0;
         compiled.clear();
         compiledBytes = 0;
     }

@@ -16,15 +16,4 @@ public record Invocation(Script script, String function, RespArguments arguments
     public String name() {
         return function.isEmpty() ? script.digest() : function;
     }
-
-    /** The same with arguments that are valid while this output is unchanged. */
-    public Invocation copyTo(Output memory) {
-        RespArguments copy = new RespArguments();
-        for (int i = 0; i < arguments.count(); i++) {
-            copy.add(memory.length(), arguments.length(i));
-            memory.put(arguments.address(i), arguments.length(i));
-        }
-        copy.base(memory.address());
-        return new Invocation(script, function, copy, keys, resp3, seed);
-    }
 }

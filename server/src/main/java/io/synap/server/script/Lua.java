@@ -1,5 +1,6 @@
 package io.synap.server.script;
 
+import io.synap.protocol.memory.Memory;
 import java.lang.invoke.MethodHandle;
 
 /**
@@ -17,14 +18,23 @@ final class Lua {
     static final int STRING = 4;
     static final int TABLE = 5;
 
+    static final int YIELDED = 1;
     static final int REGISTRY = -10_000;
     static final int FIRST_UPVALUE = -10_003;
+
+    // Offsets in lua_State: the depth of calls from C, and that depth when the coroutine was resumed.
+    private static final int C_CALLS = 96;
+    private static final int BASE_C_CALLS = 98;
 
     private static final MethodHandle NEW_STATE = NativeLua.function("luaL_newstate", "()J");
     private static final MethodHandle CLOSE = NativeLua.function("lua_close", "(J)V");
     private static final MethodHandle PROTECTED_OPEN = NativeLua.function("lua_cpcall", "(JJJ)I");
     private static final MethodHandle LOAD = NativeLua.function("luaL_loadbuffer", "(JJJJ)I");
     private static final MethodHandle PROTECTED_CALL = NativeLua.function("lua_pcall", "(JIII)I");
+    private static final MethodHandle PUSH_THREAD = NativeLua.function("lua_newthread", "(J)J");
+    private static final MethodHandle RESUME = NativeLua.function("lua_resume", "(JI)I");
+    private static final MethodHandle YIELD = NativeLua.leaf("lua_yield", "(JI)I");
+    private static final MethodHandle MOVE = NativeLua.leaf("lua_xmove", "(JJI)V");
     private static final MethodHandle COLLECT = NativeLua.function("lua_gc", "(JII)I");
     private static final MethodHandle ALLOCATOR = NativeLua.leaf("lua_getallocf", "(JJ)J");
     private static final MethodHandle SET_ALLOCATOR = NativeLua.leaf("lua_setallocf", "(JJJ)V");
@@ -94,6 +104,45 @@ final class Lua {
     static int protectedCall(long state, int arguments, int results, int handler) {
         try {
             return (int) PROTECTED_CALL.invokeExact(state, arguments, results, handler);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static long pushThread(long state) {
+        try {
+            return (long) PUSH_THREAD.invokeExact(state);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int resume(long thread, int arguments) {
+        try {
+            return (int) RESUME.invokeExact(thread, arguments);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void move(long from, long to, int values) {
+        try {
+            MOVE.invokeExact(from, to, values);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    /**
+     * Lets a coroutine yield when its hook returns. Does nothing within a metamethod, an iterator or a function that C has called,
+     * where Lua would raise an error. Lua 5.1 has no {@code lua_isyieldable}.
+     */
+    static void tryYield(long thread) {
+        if (Memory.getUnsignedShort(thread + C_CALLS) > Memory.getUnsignedShort(thread + BASE_C_CALLS)) {
+            return;
+        }
+        try {
+            var _ = (int) YIELD.invokeExact(thread, 0);
         } catch (Throwable fault) {
             throw new IllegalStateException(fault);
         }

@@ -11,7 +11,7 @@ public final class Output {
     private static final int KEPT_BYTES = 64 * 1024;
     private static final int NUMBER_BYTES_MAX = 40;
 
-    private final NativeBuffer buffer = new NativeBuffer(1024);
+    private final NativeBuffer buffer = NativeBuffer.uncounted(1024);
     private long address = buffer.address();
     private long capacity = buffer.capacity();
     private long bytesMax = Integer.MAX_VALUE;

@@ -125,17 +125,31 @@ final class Sandbox {
         return registered;
     }
 
+    /** Notes the error that has ended a coroutine, whose stack is not unwound. */
+    void failed(long coroutine) {
+        long main = frame.state;
+        frame.state = coroutine;
+        errorPlace = frame.innermostPlace();
+        frame.state = main;
+        Lua.move(coroutine, main, 1);
+        noteError(frame.top());
+    }
+
     private int failed() {
         control.caught(frame.state);
         errorPlace = frame.innermostPlace();
-        error = switch (frame.type(1)) {
-            case Lua.TABLE -> frame.field(1, Word.ERR) == Lua.STRING ? frame.text(-1) : "ERR unknown error";
-            case Lua.STRING, Lua.NUMBER ->
-                "ERR " + placed(frame.text(1), errorPlace.isEmpty() ? "" : errorPlace + ": ");
-            case Lua.BOOLEAN -> "ERR " + frame.isTrue(1);
-            default -> "ERR " + frame.typeName(1);
-        };
+        noteError(1);
         return 1;
+    }
+
+    private void noteError(int value) {
+        error = switch (frame.type(value)) {
+            case Lua.TABLE -> frame.field(value, Word.ERR) == Lua.STRING ? frame.text(-1) : "ERR unknown error";
+            case Lua.STRING, Lua.NUMBER ->
+                "ERR " + placed(frame.text(value), errorPlace.isEmpty() ? "" : errorPlace + ": ");
+            case Lua.BOOLEAN -> "ERR " + frame.isTrue(value);
+            default -> "ERR " + frame.typeName(value);
+        };
     }
 
     private int caught() {

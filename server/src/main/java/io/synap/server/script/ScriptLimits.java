@@ -3,7 +3,7 @@ package io.synap.server.script;
 /**
  * The limits of one execution of a script.
  *
- * @param loopMillisMax the time of a script that cannot leave its event loop
+ * @param loopMillisMax the time for which a script can block its event loop
  * @param bytesMax the memory of an interpreter, and the size of a result
  */
 public record ScriptLimits(int millisMax, int loopMillisMax, long bytesMax) {

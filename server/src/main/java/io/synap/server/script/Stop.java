@@ -2,9 +2,9 @@ package io.synap.server.script;
 
 /** Why a script was ended from outside. The script cannot catch it. */
 public enum Stop {
-    /** It has run too long for its thread, and can be started again on another. */
-    LEAVE,
     TIME,
+    /** It has not yielded to its event loop in time. */
+    LOOP_TIME,
     MEMORY,
     KILL,
     SHUTDOWN,

@@ -2,8 +2,6 @@ package io.synap.server.script;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadMXBean;
 import java.util.BitSet;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +18,6 @@ final class Watchdog {
     private static final AtomicReferenceArray<@Nullable Interpreter> RUNNING =
             new AtomicReferenceArray<>(INTERPRETERS_MAX);
 
-    private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
     private static final BitSet TAKEN = new BitSet();
     private static final Thread THREAD =
             Thread.ofPlatform().name("synap-script-watchdog").daemon().start(Watchdog::watch);
@@ -57,11 +54,6 @@ final class Watchdog {
                 LockSupport.unpark(THREAD);
             }
         }
-    }
-
-    /** The processor time of a thread; -1 if the system does not measure it. */
-    static long cpuNanos(long threadId) {
-        return THREADS.isThreadCpuTimeSupported() ? THREADS.getThreadCpuTime(threadId) : -1;
     }
 
     static void end(int slot) {

@@ -23,6 +23,7 @@ public final class JsonOutput implements EncodedOutput {
     /** Large arrays grow in steps of this size, because the heap must hold the old and the new one. */
     private static final long GROWTH_BYTES_MAX = 8 << 20;
 
+    private static final int PIECE_BYTES = 64 * 1024;
     private static final int BYTES_MAX = Integer.MAX_VALUE - 16;
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     /** Replaces an unpaired surrogate, which UTF-8 cannot encode. */
@@ -144,6 +145,13 @@ public final class JsonOutput implements EncodedOutput {
 
     /** A part of a string, without quotes. It can start and end within a character. */
     public void textPart(long address, int length) {
+        // In pieces, because each needs space for its worst case.
+        for (int done = 0; done < length; done += PIECE_BYTES) {
+            piece(address + done, Math.min(PIECE_BYTES, length - done));
+        }
+    }
+
+    private void piece(long address, int length) {
         ensure(length * 6L + 10);
         int i = 0;
         while (i < length) {

@@ -1,5 +1,6 @@
 package io.synap.server.websocket;
 
+import io.synap.server.node.BufferBudget;
 import java.util.concurrent.TimeUnit;
 
 /** The buffered bytes of one connection, and when it was last active. Confined to its event loop. */
@@ -87,12 +88,15 @@ final class ConnectionActivity {
     }
 
     /** Whether output waits, but the client has read nothing for too long. */
-    boolean isStalled(long now, long unsentBytes) {
-        if (unsentBytes == 0 || unsentBytes != stalledBytes) {
-            stalledBytes = unsentBytes;
+    boolean isStalled(long now, long unsentBytes, long sentBytes, boolean isMemoryShort) {
+        long before = stalledBytes;
+        stalledBytes = sentBytes;
+        if (unsentBytes == 0 || sentBytes > before) {
             stalledSinceNanos = now;
             return false;
         }
-        return settings.stallMillis() > 0 && now - stalledSinceNanos > settings.stallMillis() * NANOS_PER_MILLI;
+        return settings.stallMillis() > 0
+                && now - stalledSinceNanos
+                        > BufferBudget.stallMillis(settings.stallMillis(), isMemoryShort) * NANOS_PER_MILLI;
     }
 }

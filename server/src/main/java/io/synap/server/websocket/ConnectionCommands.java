@@ -344,6 +344,9 @@ final class ConnectionCommands {
         }
         if (large == null) {
             connection.output().answer(call.out());
+            if (call.out().size() > ConnectionActivity.SPARED_BYTES) {
+                connection.repliedMuch();
+            }
         } else {
             connection.output().large(large);
         }

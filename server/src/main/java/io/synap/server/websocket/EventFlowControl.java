@@ -23,6 +23,7 @@ final class EventFlowControl {
     private final WebSocketConnection connection;
     private @Nullable ArrayDeque<LiveOutlet> waiting;
     private int eventBytes = FIRST_EVENT_BYTES;
+    private boolean hasSent;
 
     EventFlowControl(WebSocketConnection connection) {
         this.connection = connection;
@@ -43,11 +44,19 @@ final class EventFlowControl {
             return;
         }
         int bytes = connection.output().event(head, event);
+        hasSent = true;
         // A moving average, so that fewer events are allowed when they are large.
         eventBytes = Math.max(1, (eventBytes * 7 + bytes) / 8);
         if (!connection.inTurn()) {
             connection.touch();
         }
+    }
+
+    /** Whether an event was sent since the last call. */
+    boolean takeSent() {
+        boolean sent = hasSent;
+        hasSent = false;
+        return sent;
     }
 
     /** Resumes the outlet once there is room. */

@@ -6,6 +6,7 @@ import io.synap.server.call.LiveSession;
 import io.synap.server.call.LiveSubscription;
 import io.synap.server.call.NamespaceDoor;
 import io.synap.server.hook.Visit;
+import io.synap.server.node.BufferBudget;
 import io.synap.server.security.ConnectedClient;
 import io.synap.server.security.Domain;
 import io.synap.server.security.Identity;
@@ -98,6 +99,11 @@ abstract class SocketCall extends ConnectionCall {
     @Override
     protected void awaitsBackend(boolean waits) {
         connection.commands().awaitsBackend(this, waits);
+    }
+
+    @Override
+    protected BufferBudget unread() {
+        return connection.loop().budget();
     }
 
     @Override

@@ -52,6 +52,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     private @Nullable LiveOutlet pathOutlet;
     private Dialect dialect = Dialect.REST;
 
+    private long bytesAfterTurn;
+    private boolean hasLargeReply;
     private boolean inTurn;
     private boolean touched;
     private boolean disconnected;
@@ -223,8 +225,10 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
     /** Whether further commands must wait. */
     boolean isBlocked() {
-        return !closing.isStarted()
-                && (commands.isBlocked() || output.bytes() > loop.settings().outputBytesMax() / 2);
+        long unreadMax = loop.budget().isShort()
+                ? ConnectionActivity.SPARED_BYTES / 2
+                : loop.settings().outputBytesMax() / 2;
+        return !closing.isStarted() && (commands.isBlocked() || output.bytes() > unreadMax);
     }
 
     /** The path's subscription is open. */
@@ -292,10 +296,10 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         if (disconnected) {
             return;
         }
-        long before = activity.heldBytes();
+
         output.endTurn();
         closing.finish();
-        checkBuffers(before);
+        checkBuffers();
         events.retry();
         commands.resumeLinks();
         boolean read = !isBlocked() && input.isEmpty();
@@ -307,11 +311,27 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         }
     }
 
-    private void checkBuffers(long before) {
+    /** Counts a large reply at once, because other commands run before the end of the turn. */
+    void repliedMuch() {
+        hasLargeReply = true;
+        account();
+    }
+
+    private void account() {
         long now = output.bytes() + reader.heldBytes() + (deflation == null ? 0 : deflation.heldBytes());
-        loop.budget().changed(now - before);
+        loop.budget().changed(now - activity.heldBytes());
         activity.heldBytes(now);
-        if (now <= before || closing.isStarted()) {
+    }
+
+    /** Replies were admitted before their commands, so only events and input can exceed a limit. */
+    private void checkBuffers() {
+        account();
+        long before = bytesAfterTurn;
+        long now = activity.heldBytes();
+        bytesAfterTurn = now;
+        hasLargeReply &= output.bytes() > ConnectionActivity.SPARED_BYTES;
+        boolean isUnadmitted = events.takeSent() || echo || reader.heldBytes() > ConnectionActivity.SPARED_BYTES;
+        if (!isUnadmitted || hasLargeReply || now <= before || closing.isStarted()) {
             return;
         }
         WebSocketSettings settings = loop.settings();
@@ -347,7 +367,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         }
         events.retry();
         commands.resumeLinks();
-        if (activity.isStalled(now, unsent)) {
+        if (activity.isStalled(now, unsent, output.sentBytes(), loop.budget().isShort())) {
             slow("the client read nothing for too long (websocket.stall_seconds)");
         } else if (activity.isIdle(now)) {
             close(CloseCode.IDLE, "the client sent nothing for too long (websocket.idle_timeout_seconds)");

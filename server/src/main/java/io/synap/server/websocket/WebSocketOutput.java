@@ -70,6 +70,7 @@ final class WebSocketOutput {
     private @Nullable ByteBuf gathered;
     private @Nullable ArrayDeque<Part> parts;
     private long heldBytes;
+    private long written;
     private long turnPosition;
     private boolean unflushed;
     /** Whether the current message will be compressed. */
@@ -106,6 +107,12 @@ final class WebSocketOutput {
     long unsentBytes() {
         ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();
         return unsent == null ? 0 : unsent.totalPendingWriteBytes();
+    }
+
+    /** About how much the socket has sent. It grows only while the client reads. */
+    long sentBytes() {
+        ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();
+        return written - unsentBytes() + (unsent == null ? 0 : unsent.currentProgress());
     }
 
     void answer(EncodedOutput content) {
@@ -410,6 +417,7 @@ final class WebSocketOutput {
     }
 
     private void write(ByteBuf frames) {
+        written += frames.readableBytes();
         unflushed = true;
         var _ = context.write(frames, context.voidPromise());
     }

@@ -8,8 +8,7 @@ package io.synap.server.websocket;
  *     with code 1009
  * @param outputBytesMax how much output may wait for a client; above half of it, no commands are read and no events are
  *     sent
- * @param buffersBytesMax limit of the buffers of all connections together; above it, a connection that needs more is
- *     closed
+ * @param buffersBytesMax limit of the buffers of all connections together; large replies wait from three quarters of it
  * @param subscriptionsMax subscriptions of one connection
  * @param commandsMax running commands of one connection; further ones wait
  * @param pingMillis interval between two pings

@@ -8,6 +8,7 @@ local collectgarbage, getmetatable, setmetatable = collectgarbage, getmetatable,
 local sub, rep, byte = string.sub, string.rep, string.byte
 local insert, remove, sort, concat = table.insert, table.remove, table.sort, table.concat
 local create, resume = coroutine.create, coroutine.resume
+local yield, status, running = coroutine.yield, coroutine.status, coroutine.running
 
 local libraries = {
   own = {}, redis = {}, cjson = {null = null}, cmsgpack = {}, struct = {}, bit = {},
@@ -20,6 +21,12 @@ for path, builtin in pairs(builtins) do
 end
 local own, redis = libraries.own, libraries.redis
 libraries.own = nil
+
+-- The functions of C and Java.
+local native = {[pairs({})] = true, [ipairs({})] = true}
+for _, library in pairs({_G, string, table, math, coroutine, builtins}) do
+  for _, value in pairs(library) do native[value] = true end
+end
 
 -- Read-only tables
 
@@ -110,6 +117,46 @@ function table.remove(list, position)
   return value
 end
 
+-- Coroutines. The hook that preempts a script yields no value. A script's own yield has true before its values.
+
+-- For each coroutine, the one that coroutine.running returns within it.
+local visible = setmetatable({}, {__mode = 'kv'})
+
+local function complete(thread, succeeded, ...)
+  if not succeeded or status(thread) == 'dead' then return succeeded, ... end
+  if ... then return ... end
+  return complete(thread, resume(thread))
+end
+
+local function enter(thread, ...)
+  return own.suspended(own.resume(thread, ...), complete(thread, resume(thread, ...)))
+end
+
+function coroutine.resume(thread, ...)
+  if type(thread) == 'thread' then visible[thread] = thread end
+  return enter(thread, ...)
+end
+
+function coroutine.running()
+  return visible[running()]
+end
+
+function coroutine.yield(...)
+  local thread = running()
+  if not thread or visible[thread] ~= thread then error('attempt to yield across metamethod/C-call boundary', 0) end
+  return yield(true, ...)
+end
+
+local function unwrap(succeeded, ...)
+  if succeeded then return ... end
+  error((...), 0)
+end
+
+function coroutine.wrap(body)
+  local thread = create(body)
+  return function(...) return unwrap(coroutine.resume(thread, ...)) end
+end
+
 -- Errors. A function of Java raises one through a hook, which own.caught removes. A handler of xpcall runs after the stack is
 -- unwound, because Lua would run it without hooks, and then nothing could stop it.
 
@@ -122,38 +169,37 @@ local function message(succeeded, ...)
   return false, problem
 end
 
-function globals.pcall(...)
+local function catch(succeeded, ...)
+  if succeeded then return true, ... end
+  return false, caught((...))
+end
+
+-- Lua cannot yield within its own pcall, so a function of the script runs in a coroutine.
+local function protect(action, ...)
+  if type(action) == 'function' and not native[action] then
+    local thread = create(action)
+    visible[thread] = visible[running()]
+    return catch(enter(thread, ...))
+  end
   local count = select('#', ...)
-  if count == 0 then error("bad argument #1 to 'pcall' (value expected)") end
-  if count == 1 then return message(xpcall(..., caught)) end
-  local call = {...}
-  return message(xpcall(function() return call[1](unpack(call, 2, count)) end, caught))
+  if count == 0 then return xpcall(action, caught) end
+  local call = {action, ...}
+  return xpcall(function() return call[1](unpack(call, 2, count + 1)) end, caught)
+end
+
+function globals.pcall(...)
+  if select('#', ...) == 0 then error("bad argument #1 to 'pcall' (value expected)") end
+  return message(protect(...))
 end
 
 local function handle(handler, succeeded, ...)
   if succeeded then return true, ... end
   local problem = ...
-  return false, (select(2, xpcall(function() return handler(problem) end, caught)))
+  return false, (select(2, protect(handler, problem)))
 end
 
 function globals.xpcall(action, handler)
-  return handle(handler, xpcall(action, caught))
-end
-
--- Coroutines
-
-function coroutine.resume(...)
-  return own.suspended(own.resume(...), resume(...))
-end
-
-local function unwrap(succeeded, ...)
-  if succeeded then return ... end
-  error((...), 0)
-end
-
-function coroutine.wrap(body)
-  local thread = create(body)
-  return function(...) return unwrap(coroutine.resume(thread, ...)) end
+  return handle(handler, protect(action))
 end
 
 -- Functions that would run in C without a bound, or change the state for later scripts
@@ -177,8 +223,27 @@ local function less(left, right)
   return left < right
 end
 
+local function merge_sort(list, first, last, order, spare)
+  if first == last then return end
+  local middle = (first + last - (first + last) % 2) / 2
+  merge_sort(list, first, middle, order, spare)
+  merge_sort(list, middle + 1, last, order, spare)
+  local count, left, right = middle - first + 1, 1, middle + 1
+  for i = 1, count do spare[i] = list[first + i - 1] end
+  for i = first, last do
+    if left > count then return end
+    if right <= last and order(list[right], spare[left]) then
+      list[i], right = list[right], right + 1
+    else
+      list[i], left = spare[left], left + 1
+    end
+  end
+end
+
+-- Lua cannot yield within its own sort.
 function table.sort(list, order)
-  return sort(list, order or less)
+  if type(list) ~= 'table' or #list <= 10000 then return sort(list, order or less) end
+  merge_sort(list, 1, #list, order or less, {})
 end
 
 function string.rep(text, count)

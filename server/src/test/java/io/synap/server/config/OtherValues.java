@@ -79,6 +79,8 @@ final class OtherValues {
         others.put("persistence.snapshot.interval_seconds", "60");
         others.put("persistence.snapshot.bytes_per_second_max", "10mb");
         others.put("limits.value_bytes_max", "1000000");
+        others.put("limits.transaction_bytes_max", "2mb");
+        others.put("pubsub.message_bytes_max", "2mb");
         others.put("limits.arguments_max", "1000");
         others.put("limits.inline_bytes_max", "32KB");
         others.put("limits.command_batch_max", "10");

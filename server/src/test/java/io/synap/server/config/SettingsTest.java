@@ -52,10 +52,10 @@ class SettingsTest {
                                 16 << 20,
                                 new SnapshotConfig(512 << 20, 3600, 64 << 20)),
                         new LimitsConfig(
-                                16 << 20, 1 << 20, 64 << 10, 1000, 10_000, 300_000, 1 << 20, 10_000, 100_000, 10_000,
+                                32 << 20, 0, 1 << 20, 64 << 10, 1000, 10_000, 300_000, 1 << 20, 10_000, 100_000, 10_000,
                                 1000, 1000),
                         new ScriptsConfig(30_000, 2000, 64 << 20),
-                        new PubSubConfig(250_000, 1024, 10_000, 1 << 20, SlowConsumer.DISCONNECT, "off"),
+                        new PubSubConfig(250_000, 1024, 0, 10_000, 1 << 20, SlowConsumer.DISCONNECT, "off"),
                         new MetricsConfig(true, "synap_", Map.of(), true, 100),
                         new PerformanceConfig(
                                 60, 80, 85, 90, 5, 20, 25, 50, 30, 1000, 500, 10, 5, 100, 1000, Optional.empty()),

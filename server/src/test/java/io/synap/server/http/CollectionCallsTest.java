@@ -153,7 +153,11 @@ class CollectionCallsTest {
         // JSON needs six bytes for each of its zeros.
         ask("bitmap.setbit {'key':'zeros','offset':48000000,'value':1}");
         assertThat(ask("redis.call_ro {'args':['GET','zeros']}")).isEqualTo("REPLY_TOO_LARGE");
-        assertThat(ask("redis.call {'args':['GETDEL','zeros']}")).isEqualTo("RESULT_FORGOTTEN");
+        assertThat(ask("redis.call {'args':['GETDEL','zeros']}")).isEqualTo("REPLY_TOO_LARGE");
+        ask("script.eval {'script':'redis.call(ARGV[1], KEYS[1],"
+                + " string.char(0):rep(6e6))','keys':['wide'],'args':['RPUSH']}");
+        assertThat(ask("list.lpop {'key':'wide'}")).isEqualTo("REPLY_TOO_LARGE");
+        assertThat(ask("redis.call_ro {'args':['EXISTS','zeros','wide']}")).contains("'result':2");
     }
 
     @Test

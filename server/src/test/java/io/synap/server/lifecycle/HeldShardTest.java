@@ -124,6 +124,18 @@ class HeldShardTest {
     }
 
     @Test
+    void deletionThatHasBegunWaitsForItsOtherKeys() {
+        server.redis("MSET", "first", "1", "{held}second", "2");
+        CompletableFuture<JsonNode> deletion;
+        try (var _ = new Hold(0)) {
+            deletion = ask("POST /api/v1/command {'command':'kv.mdel','payload':{'keys':['first','{held}second']}}"
+                    .replace('\'', '"'));
+            Eventually.until(() -> server.redis("GET", "first") == null);
+        }
+        assertThat(deletion.join().toString()).contains("\"deleted\":2");
+    }
+
+    @Test
     void namedCommandLeavesARoomAloneWhileAScriptSharesItsEventLoop() throws IOException {
         server.redis("XADD", "beside", "1-1", "data", "kept");
         long keys = node.engine().keyCount();

@@ -1,6 +1,7 @@
 package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
@@ -10,6 +11,7 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.process.RespClient;
 import io.synap.server.quota.RequestClass;
 import java.io.Closeable;
+import java.io.EOFException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -60,6 +62,10 @@ final class RequestLimitTest {
             }
             assertThat(redis.call("SET", "k", "v")).asString().contains("RATELIMITED");
             assertThat(redis.call("GET", "k")).asString().contains("RATELIMITED");
+            try (RespClient leaving = new RespClient(server.respPort())) {
+                assertThat(leaving.call("QUIT")).isEqualTo("OK");
+                assertThatThrownBy(leaving::receive).isInstanceOf(EOFException.class);
+            }
 
             HttpResponse<String> refused = get(server, "/api/v1/kv/k/exists");
             assertThat(refused.statusCode()).isEqualTo(429);

@@ -10,6 +10,7 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.Slots;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.kv.KvCommands;
+import io.synap.server.limit.TransactionLimit;
 import io.synap.server.value.NativeText;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
@@ -120,6 +121,7 @@ final class UnitTest {
 
     @Test
     void unitThatHasWrittenTooMuchBeginsNoFurtherCommand() {
+        node.limit(new TransactionLimit(8 << 20));
         client.access.begin(shard("a"));
         assertThatThrownBy(() -> {
                     for (int i = 0; i < 200; i++) {
@@ -128,7 +130,7 @@ final class UnitTest {
                     }
                 })
                 .isInstanceOf(SynapException.class)
-                .hasMessageContaining("at most 128 MiB");
+                .hasMessageContaining("8mb (limits.transaction_bytes_max)");
         client.access.commit();
     }
 

@@ -19,9 +19,9 @@ class SmallBuffersTest {
     private static final String PADDING = "x".repeat(100_000);
 
     @Test
-    void resultsAreStoredAndAMoveIsRefused(@TempDir Path folder) throws IOException {
+    void resultsAreStoredAndMoved(@TempDir Path folder) throws IOException {
         Path data = folder.resolve("data");
-        String[] settings = {"memory.max=1gb", "persistence.fsync=always"};
+        String[] settings = {"memory.max=1gb", "persistence.fsync=always", "limits.transaction_bytes_max=128mb"};
         try (ServerProcess server = ServerProcess.start(SMALL, data, settings);
                 RespClient client = new RespClient(server.respPort())) {
             for (int i = 0; i < MEMBERS; i++) {
@@ -33,12 +33,12 @@ class SmallBuffersTest {
                             "SORT", "s", "BY", "nosort", "GET", "#", "GET", "#", "GET", "#", "GET", "#", "STORE",
                             "set"))
                     .asString()
-                    .contains("at most 128 MiB");
-            assertThat(client.call("RENAME", "s", "set")).asString().contains("does not fit");
+                    .contains("128mb (limits.transaction_bytes_max)");
+            assertThat(client.call("RENAME", "s", "moved")).isEqualTo("OK");
         }
         try (ServerProcess server = ServerProcess.start(data, settings);
                 RespClient client = new RespClient(server.respPort())) {
-            assertThat(client.call("ZINTERCARD", "3", "s", "set", "sorted")).isEqualTo(MEMBERS);
+            assertThat(client.call("ZINTERCARD", "3", "moved", "set", "sorted")).isEqualTo(MEMBERS);
         }
     }
 }

@@ -3,6 +3,7 @@ package io.synap.server.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.limit.TransactionLimit;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -189,19 +190,19 @@ class KeySpaceTest {
     }
 
     @Test
-    void aLargeStreamMovesOnlyWithinItsShard() throws IOException {
-        try (Peers peers = Peers.redis(2)) {
-            RawConnection ours = peers.ours();
-            for (int i = 0; i < 68; i++) {
+    void streamAboveTheLimitMovesOnlyWithinItsShard() throws IOException {
+        try (RespTestServer server = RespTestServer.start();
+                RawConnection ours = new RawConnection(server.port())) {
+            server.node().limit(new TransactionLimit(2 << 20));
+            for (int i = 0; i < 3; i++) {
                 ours.call("XADD", "s", "*", "f", "v".repeat(1_000_000));
             }
             ours.call("SET", "far", "stays");
             assertThat(List.of(ours.call("RENAME", "s", "far"), ours.call("COPY", "s", "{s}near")))
-                    .allMatch(reply -> reply.contains("64 MiB"));
+                    .allMatch(reply -> reply.contains("limits.transaction_bytes_max"));
             assertThat(ours.call("GET", "far")).contains("stays");
             assertThat(ours.call("RENAME", "s", "{s}near") + ours.call("MOVE", "{s}near", "1"))
                     .isEqualTo("+OK\r\n:1\r\n");
-            peers.same("FLUSHALL");
         }
     }
 }

@@ -165,7 +165,6 @@ public final class RespTestServer implements AutoCloseable {
                 usual.pushBytesMax(),
                 usual.buffersBytesMax(),
                 usual.heldBatchesMax(),
-                usual.largeBytesMax(),
                 usual.streams(),
                 usual.queues()));
     }
@@ -235,7 +234,6 @@ public final class RespTestServer implements AutoCloseable {
                 pushBytesMax,
                 buffersMax,
                 settings.heldBatchesMax(),
-                settings.largeBytesMax(),
                 settings.streams(),
                 settings.queues());
     }

@@ -70,7 +70,7 @@ class RespTranscriptTest {
     void protocolErrorsAreSaidAndTheConnectionClosed() throws IOException {
         try (RespTestServer server = RespTestServer.start()) {
             closes(server, "PING\r\n*1\r\n:1\r\n", "+PONG\r\n-ERR Protocol error: expected '$', got ':'\r\n");
-            closes(server, "*2000000\r\n", "-ERR Protocol error: invalid multibulk length\r\n");
+            closes(server, "*2000000\r\n", "-ERR Protocol error: invalid multibulk length (limits.arguments_max)\r\n");
             closes(server, "*1\r\n$99999999999\r\n", "-ERR Protocol error: invalid bulk length\r\n");
             closes(server, "set \"a\r\n", "-ERR Protocol error: unbalanced quotes in request\r\n");
             closes(server, "x".repeat(65_600), "-ERR Protocol error: too big inline request\r\n");
@@ -123,8 +123,9 @@ class RespTranscriptTest {
     void aClientThatStillSendsReadsWhyItWasRefused() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawConnection client = new RawConnection(server.port())) {
-            client.send("*2\r\n$3\r\nGET\r\n$99999999999\r\n" + "x".repeat(16 * 1024 * 1024));
-            assertThat(client.untilClosed()).isEqualTo("-ERR Protocol error: invalid bulk length\r\n");
+            client.send("*2\r\n$3\r\nGET\r\n$99999999\r\n" + "x".repeat(16 * 1024 * 1024));
+            assertThat(client.untilClosed())
+                    .isEqualTo("-ERR Protocol error: invalid bulk length (limits.value_bytes_max)\r\n");
         }
     }
 
@@ -261,7 +262,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void aReplyBeyondTheOutputLimitClosesItsConnectionAlone() throws IOException {
+    void aReplyBeyondTheOutputLimitIsRefused() throws IOException {
         try (RespTestServer server =
                         RespTestServer.start(s -> RespTestServer.withLimits(s, s.limits(), 10, 0, 200_000));
                 RawConnection other = new RawConnection(server.port());
@@ -274,7 +275,8 @@ class RespTranscriptTest {
                 all.append(" k").append(i);
             }
             client.send(all + "\r\n");
-            assertThat(client.untilClosed().length()).isLessThan(1_000_000);
+            assertThat(client.reply()).startsWith("-ERR").contains("resp.output_buffer_bytes_max");
+            assertThat(client.call("PING")).isEqualTo("+PONG\r\n");
             assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
         }
     }

@@ -211,16 +211,26 @@ class ScriptLimitsTest {
         });
     }
 
-    @Test
-    void othersAreServedDuringALongScriptAndCanKillIt() throws IOException {
-        start("EVAL", "while true do end", "1", KEY);
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "while true do end",
+                "pcall(function() while true do end end)",
+                "xpcall(error, function() while true do end end)",
+                "coroutine.wrap(function() pcall(function() while true do end end) end)()",
+                "for _ in function() return 1 end do end",
+                "while true do pcall(redis.call, 'nope') end",
+                "local t = {} for i = 1, 2e4 do t[i] = i end table.sort(t, function() while true do end end)"
+            })
+    void othersAreServedDuringALongScriptAndCanKillIt(String script) throws IOException {
+        start("EVAL", script, "1", KEY);
         assertThat(other.call("SET", OTHER_KEY, "1")).isEqualTo("+OK\r\n");
         awaitReply("+OK", "SCRIPT", "KILL");
         assertThat(client.reply()).startsWith("-ERR Script killed by user with SCRIPT KILL");
     }
 
     @Test
-    void longScriptThatHasWrittenLeavesTheLoopAndWritesOnce() throws IOException {
+    void longScriptThatHasWrittenYieldsAndWritesOnce() throws IOException {
         start(
                 "EVAL",
                 "redis.call('incr', KEYS[1]) while redis.call('pubsub', 'numsub', 'go')[2] == 0 do for i = 1, 1e4 do"
@@ -237,6 +247,90 @@ class ScriptLimitsTest {
             assertThat(client.reply()).isEqualTo(":2\r\n");
             assertThat(reader.reply()).isEqualTo("$1\r\n2\r\n");
         }
+    }
+
+    @Test
+    void longFunctionRunsOnceWithTheVariablesOfItsLibrary() throws IOException {
+        client.call("FUNCTION", "LOAD", """
+            #!lua name=once
+            local calls = 0
+            redis.register_function('once', function(keys, args)
+              calls = calls + 1
+              redis.call('incrby', keys[1], calls)
+              while args[1] and redis.call('pubsub', 'numsub', args[1])[2] == 0 do end
+              return redis.call('incrby', 'b', calls)
+            end)\
+            """);
+        assertThat(client.call("FCALL", "once", "1", KEY)).isEqualTo(":1\r\n");
+        start("FCALL", "once", "1", KEY, "continue");
+        Eventually.holds(() -> other.call("FUNCTION", "STATS").contains("duration_ms"));
+        try (RawConnection second = new RawConnection(SERVER.port())) {
+            // It must not write to one key and then find the other held.
+            second.send(RawConnection.encode(
+                    List.of("EVAL", "return {redis.call('incr', 'b'), redis.call('incr', 'a')}", "0")));
+            assertThat(other.call("SCRIPT", "LOAD", "return 'meanwhile'")).startsWith("$40");
+            other.call("SUBSCRIBE", "continue");
+            assertThat(client.reply()).isEqualTo(":3\r\n");
+            assertThat(second.reply()).isEqualTo("*2\r\n:4\r\n:4\r\n");
+        }
+        assertThat(client.call("FCALL", "once", "1", KEY)).isEqualTo(":7\r\n");
+    }
+
+    @Test
+    void preemptionChangesNoResultAndLosesNoError() throws IOException {
+        start("EVAL", """
+            local function three(i) return i, nil, i + 1 end
+            local next_values = coroutine.wrap(function()
+              local own = coroutine.running()
+              for i = 1, math.huge do
+                assert(select(2, pcall(function() return coroutine.running() end)) == own)
+                assert(coroutine.yield(three(i)) == i + 1)
+              end
+            end)
+            local i = 0
+            repeat
+              i = i + 1
+              local ok, a, b, c = pcall(function(...) return next_values(...) end, i)
+              assert(ok and a == i and b == nil and c == i + 1 and coroutine.running() == nil)
+              assert(not pcall(redis.call, 'nope') and not pcall(function() redis.call('nope') end))
+              assert(not pcall(coroutine.yield))
+            until redis.call('pubsub', 'numsub', 'enough')[2] == 1
+            return 'same'\
+            """, "0");
+        // The loop answers each of these between two slices.
+        for (int i = 0; i < 200; i++) {
+            assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
+        }
+        other.call("SUBSCRIBE", "enough");
+        assertThat(client.reply()).isEqualTo("$4\r\nsame\r\n");
+    }
+
+    @Test
+    void garbageDoesNotEndAScriptThatUsesMostOfItsMemory() throws IOException {
+        assertThat(eval(COLLECT
+                        + "local live = {} for i = 1, 5000 do live[i] = ('x'):rep(1000) .. i end for i"
+                        + " = 1, 3e5 do local garbage = {i} end return #live"))
+                .isEqualTo(":5000\r\n");
+    }
+
+    @Test
+    void longListIsSorted() throws IOException {
+        assertThat(eval("local t = {} for i = 1, 20010 do t[i] = i * 7919 % 20011 end table.sort(t) for i = 1,"
+                        + " 20010 do assert(t[i] == i) end return #t"))
+                .isEqualTo(":20010\r\n");
+    }
+
+    @Test
+    void scriptWritesMoreThanHalfAMillionTimes() throws IOException {
+        assertThat(eval("for i = 1, 520000 do redis.call('incr', KEYS[1]) end return redis.call('get', KEYS[1])"))
+                .isEqualTo("$6\r\n520000\r\n");
+    }
+
+    @Test
+    void scriptThatCannotYieldHasTheLimitOfTheLoop() throws IOException {
+        SERVER.server().change(new ScriptLimits(LONG_MILLIS, 100, BYTES));
+        assertThat(eval("return setmetatable({}, {__index = function() while true do end end}).x"))
+                .contains("scripts.loop_time_millis_max");
     }
 
     @Test

@@ -79,8 +79,8 @@ class SlowClientTest {
                 }
             }
             client.send("QRECEIVE jobs me COUNT " + messages + " NOACK\r\n");
-            assertThat(client.untilClosed()).isEmpty();
-            assertThat(server.bufferLimitsExceeded()).isEqualTo(1);
+            assertThat(client.reply()).startsWith("*" + messages + "\r\n");
+            assertThat(server.bufferLimitsExceeded()).isZero();
         }
     }
 
@@ -200,8 +200,9 @@ class SlowClientTest {
                 }
             }
             client.send("KEYS *\r\n");
-            assertThat(client.untilClosed()).isEmpty();
-            assertThat(server.bufferLimitsExceeded()).isEqualTo(1);
+            Eventually.until(() -> server.server().buffers().isExceeded());
+            assertThat(client.reply()).startsWith("*20000\r\n");
+            assertThat(server.bufferLimitsExceeded()).isZero();
             assertThat(other.call("KEYS", filler + "7")).isEqualTo("*1\r\n$1001\r\n" + filler + "7\r\n");
             awaitBuffersAtMost(other, 0);
         }

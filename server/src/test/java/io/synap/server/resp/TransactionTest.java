@@ -3,7 +3,7 @@ package io.synap.server.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.node.Unit;
+import io.synap.server.limit.TransactionLimit;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -161,27 +161,41 @@ class TransactionTest {
 
     @Test
     void queueIsBounded() throws IOException {
-        try (RawConnection client = connect()) {
+        try (RespTestServer server = RespTestServer.start();
+                RawConnection client = new RawConnection(server.port())) {
+            server.node().limit(new TransactionLimit(32 << 20));
             String value = "x".repeat(8 << 20);
             client.call("MULTI");
-            for (long queued = 0; queued < Unit.BYTES_MAX / 2; queued += value.length()) {
+            for (long queued = 0; queued < 16 << 20; queued += value.length()) {
                 assertThat(client.call("SET", "a", value)).isEqualTo("+QUEUED\r\n");
             }
-            assertThat(client.call("SET", "a", "1")).startsWith("-LIMITREACHED a transaction can have at most");
+            assertThat(client.call("SET", "a", "1"))
+                    .startsWith("-LIMITREACHED ")
+                    .contains("limits.transaction_bytes_max");
             assertThat(client.call("EXEC")).startsWith("-EXECABORT");
         }
     }
 
     @Test
-    void repliesThatAreTooLargeDoNotStopTheTransaction() throws IOException {
+    void transactionRemovesOnlyWhatItsClientReceives() throws IOException {
         try (RespTestServer server = RespTestServer.start(
                         settings -> RespTestServer.withLimits(settings, settings.limits(), 10, 0, 100_000));
                 RawConnection client = new RawConnection(server.port());
                 RawConnection other = new RawConnection(server.port())) {
             client.call("SET", "a", "x".repeat(10_000));
             client.send("MULTI\r\nSET first 1\r\n" + "GET a\r\n".repeat(100) + "SET last 1\r\nEXEC\r\n");
-            assertThat(client.untilClosed()).doesNotContain("xxx");
+            for (int i = 0; i < 103; i++) {
+                assertThat(client.reply()).startsWith("+");
+            }
+            assertThat(client.reply())
+                    .isEqualTo("*102\r\n+OK\r\n" + other.call("GET", "a").repeat(100) + "+OK\r\n");
             assertThat(other.call("EXISTS", "first", "last")).isEqualTo(":2\r\n");
+
+            server.node().limit(new TransactionLimit(200_000));
+            assertThat(exec(client, "MGET" + " a".repeat(100), "DEL a"))
+                    .startsWith("*2\r\n-ERR the reply would exceed")
+                    .endsWith("-ERR not executed: the replies exceed limits.transaction_bytes_max\r\n");
+            assertThat(other.call("EXISTS", "a")).isEqualTo(":1\r\n");
         }
     }
 

@@ -37,7 +37,6 @@ public final class RowCalls {
     /** The commands that carry a command of the Redis protocol. */
     static final List<String> GENERAL = List.of("redis.call", "redis.call_ro");
 
-    private static final int UNCOUNTED_BYTES = 32 * 1024;
     private static final int ARGUMENT_LOG_BYTES = 96;
 
     private final CommandLoop loop;
@@ -216,7 +215,7 @@ public final class RowCalls {
             write(job, atOnce(job), call.out(), writer);
             return;
         }
-        CompletableFuture<byte[]> encoded = redis().execute(job.steps().getFirst(), job.client());
+        CompletableFuture<byte[]> encoded = redis().execute(job.steps().getFirst(), job.client(), this::reserve);
         if (encoded.isDone()) {
             write(job, encoded.resultNow(), call.out(), writer);
             return;
@@ -260,7 +259,7 @@ public final class RowCalls {
         return sessions.once(job.session(), job.spec().name(), job.shards(), job.expands(), () -> {
             List<byte[]> replies = new ArrayList<>();
             for (List<byte[]> step : job.steps()) {
-                replies.add(redis().execute(step, job.client()).resultNow());
+                replies.add(redis().execute(step, job.client(), this::reserve).resultNow());
                 if (replies.getLast()[0] == '-') {
                     return replies.getLast();
                 }
@@ -269,14 +268,35 @@ public final class RowCalls {
         });
     }
 
-    private void write(Job job, byte[] encoded, ValueOutput out, BiConsumer<ValueOutput, RedisValue> writer) {
-        RequestMemory memory = RequestMemory.OF_PROCESS;
-        long heap = encoded.length <= UNCOUNTED_BYTES ? 0 : heapBytes(encoded);
-        if (heap > 0 && !memory.takeMore(heap)) {
-            throw lost(
-                    job, heap > memory.bytesMax() ? new SynapException(ErrorCode.REPLY_TOO_LARGE) : memory.exhausted());
-        }
+    private void reserve(byte[] encoded) {
+        RequestMemory.OF_PROCESS.give(takeHeap(encoded, false));
         try {
+            var _ = RedisValue.read(reply.set(encoded).address());
+        } finally {
+            var _ = reply.reserve(0);
+        }
+    }
+
+    /** Returns what it has taken. The result of a write is converted even if other requests have taken the memory since. */
+    private long takeHeap(byte[] encoded, boolean isWritten) {
+        RequestMemory memory = RequestMemory.OF_PROCESS;
+        long heap = encoded.length <= RedisCommands.UNCOUNTED_BYTES ? 0 : heapBytes(encoded);
+        if (heap > memory.bytesMax()) {
+            throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
+        }
+        if (heap == 0 || memory.takeMore(heap)) {
+            return heap;
+        }
+        if (isWritten) {
+            return 0;
+        }
+        throw memory.exhausted();
+    }
+
+    private void write(Job job, byte[] encoded, ValueOutput out, BiConsumer<ValueOutput, RedisValue> writer) {
+        long heap = 0;
+        try {
+            heap = takeHeap(encoded, job.spec().writes());
             RedisValue value = RedisValue.read(reply.set(encoded).address());
             if (value.isError()) {
                 throw value.error();
@@ -285,7 +305,7 @@ public final class RowCalls {
         } catch (SynapException wrong) {
             throw wrong.code() == ErrorCode.REPLY_TOO_LARGE ? lost(job, wrong) : wrong;
         } finally {
-            memory.give(heap);
+            RequestMemory.OF_PROCESS.give(heap);
             var _ = reply.reserve(0);
         }
     }

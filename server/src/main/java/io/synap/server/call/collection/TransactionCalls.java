@@ -15,13 +15,13 @@ import io.synap.server.call.CommandCall;
 import io.synap.server.call.CommandLoop;
 import io.synap.server.call.CommandRegistry;
 import io.synap.server.call.LogFull;
-import io.synap.server.call.RedisCommands;
 import io.synap.server.call.collection.OpenTransactions.Owner;
 import io.synap.server.call.collection.OpenTransactions.Step;
 import io.synap.server.call.collection.OpenTransactions.Watched;
 import io.synap.server.command.AllowedNames;
 import io.synap.server.command.CommandFlag;
 import io.synap.server.command.CommandSpec;
+import io.synap.server.command.Family;
 import io.synap.server.command.Resource;
 import io.synap.server.command.Retry;
 import io.synap.server.node.Access;
@@ -36,8 +36,10 @@ import io.synap.server.value.NativeText;
 import io.synap.server.value.ValueOutput;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** The commands {@code transaction.*}. A transaction calls the usual handlers of its commands within one unit. Confined to one event loop. */
 final class TransactionCalls {
@@ -61,7 +63,12 @@ final class TransactionCalls {
      * @param growth about the bytes that it stores
      */
     private record Planned(
-            CommandRegistry.Entry command, CommandSpec effective, Fields payload, long shards, long growth) {}
+            CommandRegistry.Entry command,
+            CommandSpec effective,
+            Fields payload,
+            List<byte[]> names,
+            long shards,
+            long growth) {}
 
     TransactionCalls(CommandLoop loop, CallLimits limits, RowCalls rows, OpenTransactions open) {
         this.loop = loop;
@@ -256,7 +263,8 @@ final class TransactionCalls {
             if (unchanged) {
                 admit(planned);
                 out.name("results").beginArray();
-                planned.forEach(each -> execute(call, each, out));
+                Set<Bytes> unread = new HashSet<>();
+                planned.forEach(each -> execute(call, each, out, unread));
                 out.endArray();
             } else {
                 out.name("aborted").flag(true).name("message").text("a watched key has changed");
@@ -270,6 +278,9 @@ final class TransactionCalls {
         if (planned.stream().anyMatch(each -> each.effective().writes())) {
             // A node that has stopped writing would refuse each command, in a transaction that has succeeded.
             access.ensureServing();
+        }
+        if (planned.stream().mapToLong(this::returnedBytes).sum() > RESULTS_BYTES_MAX) {
+            throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
         long ofKeys = 0;
         long ofMessages = 0;
@@ -286,29 +297,61 @@ final class TransactionCalls {
         }
     }
 
-    /** As in Redis, a command that fails does not stop the others. */
-    private void execute(CommandCall call, Planned planned, JsonOutput out) {
+    /**
+     * As in Redis, a command that fails does not stop the others. But nothing is changed that could not be returned.
+     *
+     * @param unread the names of the commands whose results were too large
+     */
+    private void execute(CommandCall call, Planned planned, JsonOutput out, Set<Bytes> unread) {
         CommandSpec spec = planned.command().spec();
         AllowedNames allowed = AllowedNames.of(spec, call.identity().rights());
-        StepCall step = new StepCall(call, allowed, planned.payload(), out, RESULTS_BYTES_MAX);
+        StepCall step = new StepCall(
+                call, allowed, planned.payload(), out, spec.writes() ? Integer.MAX_VALUE : RESULTS_BYTES_MAX);
         int size = out.size();
         try {
+            long returned = returnedBytes(planned);
+            boolean isFull = (returned > 0
+                            || (spec.returnsData()
+                                    && (planned.effective().returnsData()
+                                            || !planned.effective().writes())))
+                    && size + returned > RESULTS_BYTES_MAX;
+            if (isFull
+                    || (spec.writes() && planned.names().stream().map(Bytes::of).anyMatch(unread::contains))) {
+                throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
+            }
             if (spec.writes()) {
                 access.ensureUnitRoom();
             }
             planned.command().handler().handle(step);
             step.ensureRoom(0);
         } catch (SynapException wrong) {
-            SynapException shown = wrong.code() == ErrorCode.REPLY_TOO_LARGE && spec.writes()
-                    ? RedisCommands.resultLost(wrong)
-                    : wrong;
+
             if (wrong.code() == ErrorCode.NO_PERMISSION) {
                 call.identity().refused(spec.name(), loop.current().who().host(), wrong);
             }
             out.truncate(size);
-            out.beginObject().name("error").text(String.valueOf(shown.getMessage()));
-            out.name("code").text(shown.code().name()).endObject();
+            out.beginObject().name("error").text(String.valueOf(wrong.getMessage()));
+            out.name("code").text(wrong.code().name()).endObject();
+            if (wrong.code() == ErrorCode.REPLY_TOO_LARGE) {
+                planned.names().forEach(name -> unread.add(Bytes.of(name)));
+            }
         }
+    }
+
+    /** The most that the result of a write can have of the string that it replaces or removes. */
+    private long returnedBytes(Planned planned) {
+        CommandSpec spec = planned.command().spec();
+        if (!spec.writes()
+                || spec.family() != Family.KV
+                || !(spec.returnsData() || planned.payload().flag("get"))) {
+            return 0;
+        }
+        long bytes = 0;
+        for (byte[] key : planned.names()) {
+            long entry = access.findLocked(scratch.set(key).address(), key.length);
+            bytes += entry != 0 && Entry.isString(entry) ? Entry.valueLength(entry) : 0;
+        }
+        return StepCall.ESCAPED_BYTES * bytes;
     }
 
     /** Checks what is known of a command before its execution: its name, its rights and, for a row, its fields. */
@@ -348,7 +391,7 @@ final class TransactionCalls {
         names.forEach(name -> allowed.require(scratch.set(name)));
         // The estimate counts two bytes for a character.
         long growth = spec.has(CommandFlag.DENYOOM) ? OpenTransactions.bytesOf(step.payload()) / 2 : 0;
-        return new Planned(command, spec, payload, rows.shards(names), growth);
+        return new Planned(command, spec, payload, names, rows.shards(names), growth);
     }
 
     private static SynapException notInTransactions(String name) {

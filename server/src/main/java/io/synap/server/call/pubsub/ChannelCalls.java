@@ -1,8 +1,6 @@
 package io.synap.server.call.pubsub;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.NameText;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.call.CallLimits;
@@ -110,9 +108,7 @@ final class ChannelCalls {
             metadata.put(each.getKey(), value);
             bytes += each.getKey().length() + value.length();
         }
-        if (bytes > hub.limits().messageBytesMax()) {
-            throw new SynapException(ErrorCode.MESSAGE_TOO_LARGE);
-        }
+        hub.limits().checkMessage(bytes);
         return metadata;
     }
 

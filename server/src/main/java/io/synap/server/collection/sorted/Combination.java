@@ -161,7 +161,7 @@ final class Combination extends Ordering {
     @Override
     boolean collect(Request request) {
         if (result == Result.STORED) {
-            checkStored(rows.size());
+            checkStored(request, rows.size());
         }
         for (int i = 0; i < ITEMS; i++) {
             Input input = inputs.get(visited);

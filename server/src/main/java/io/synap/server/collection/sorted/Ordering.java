@@ -4,7 +4,6 @@ import static io.synap.protocol.operation.ValueType.SORTED_SET;
 
 import io.synap.engine.kv.Entry;
 import io.synap.engine.kv.Items;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.collection.Calculation;
@@ -21,8 +20,8 @@ import java.util.function.ObjLongConsumer;
 
 /** A command that collects rows from its sources and sorts them. Confined to one event loop; an instance is one command. */
 abstract class Ordering extends Calculation {
-    /** A result is stored in one step, under the lock of its shard. */
-    private static final int STORED_MEMBERS_MAX = 1_000_000;
+    /** A result is stored in one step under the lock of its shard, so even a short member counts as this size. */
+    private static final int MEMBER_BYTES = 64;
 
     /** About a million members. */
     private static final int REPEATED_STEPS_MAX = 4096;
@@ -122,8 +121,8 @@ abstract class Ordering extends Calculation {
 
     /** Starts the operation that stores a result; its members and {@link #write} follow. */
     static LongOperation replace(CollectionKeys keys, Request request, int key, ValueType type, long count) {
-        checkStored(count);
-        return new LongOperation(keys.writer().replace(type, request.key(key), request.length(key), 0, 0));
+        checkStored(request, count);
+        return new LongOperation(request, keys.writer().replace(type, request.key(key), request.length(key), 0, 0));
     }
 
     static void write(Request request, LongOperation out, KeyEvent event, long count) {
@@ -132,11 +131,8 @@ abstract class Ordering extends Calculation {
     }
 
     /** @throws SynapException LIMIT_REACHED if a result with so many members cannot be stored */
-    static void checkStored(long count) {
-        if (count > STORED_MEMBERS_MAX) {
-            throw new SynapException(
-                    ErrorCode.LIMIT_REACHED, "a command can store at most " + STORED_MEMBERS_MAX + " members");
-        }
+    static void checkStored(Request request, long count) {
+        request.access().transactionLimit().check(count * MEMBER_BYTES, "the members that the command stores");
     }
 
     @Override

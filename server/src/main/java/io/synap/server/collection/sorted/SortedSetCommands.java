@@ -276,6 +276,7 @@ public final class SortedSetCommands {
         if (count > 0) {
             long size = items.size();
             Ranges.reply(request, items, lowest ? 0 : size - 1, count, !lowest, format);
+            request.reserveReply();
             CollectionWriter out = keys.writer().removeRanges(SORTED_SET, request.key(key), request.length(key));
             out.range(lowest ? 0 : size - count, count);
             var _ = CollectionKeys.write(request, lowest ? KeyEvent.ZPOPMIN : KeyEvent.ZPOPMAX, out.end());

@@ -144,7 +144,7 @@ final class Sorting extends Ordering {
         long skipped = Math.clamp(options.offset, 0, size);
         count = options.limit < 0 ? size - skipped : Math.min(options.limit, size - skipped);
         if (options.destination > 0) {
-            checkStored(count * options.gets.size());
+            checkStored(request, count * options.gets.size());
         }
         values.close();
         first = sorts ? skipped : 0;

@@ -1,4 +1,4 @@
-package io.synap.replication.files;
+package io.synap.protocol.memory;
 
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
