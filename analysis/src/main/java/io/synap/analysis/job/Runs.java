@@ -6,6 +6,7 @@ import io.synap.analysis.store.JobSettings;
 import io.synap.analysis.store.LogStore;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.codec.Codec;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.MessageDetail;
 import io.synap.client.queue.QueueSettings;
@@ -127,6 +128,7 @@ final class Runs {
         }
         List<Value> answers = ledger.commit(items, jobs);
         touched.accept(type.id());
+        List<Run> published = new ArrayList<>();
         for (int i = 0; i < jobs.size(); i++) {
             Run run = jobs.get(i).run();
             Value id = answers.get(i).get("message_id");
@@ -140,8 +142,18 @@ final class Runs {
                                 run.state().as(Run.CANCELLED, why, store.clock().millis()))),
                         List.of());
             } else {
-                ledger.note(run.with(run.state().ofMessage(Long.parseLong(id.text()))));
+                published.add(run.with(run.state().ofMessage(Long.parseLong(id.text()))));
             }
+        }
+        try {
+            if (!published.isEmpty()) {
+                ledger.record(published);
+            }
+        } catch (SynapException | SynapClientException refused) {
+            // The jobs are published, so the caller must not get an error. After a restart the watcher finds their
+            // messages.
+            LOG.warn("the message ids of {} jobs are not stored: {}", published.size(), refused.getMessage());
+            published.forEach(ledger::note);
         }
     }
 

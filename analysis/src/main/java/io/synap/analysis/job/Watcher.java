@@ -68,7 +68,8 @@ final class Watcher {
         Collection<Run> open = ledger.runs(type.id(), Ledger.Group.OPEN);
         boolean hasChanged = !before.counts().equals(seen.counts())
                 || before.inFlight() != seen.inFlight()
-                || open.size() > before.depth();
+                || open.size() > before.depth()
+                || open.stream().anyMatch(run -> run.state().messageId() == 0);
         if (hasChanged) {
             compare(ledger, type, seen, before);
         }
