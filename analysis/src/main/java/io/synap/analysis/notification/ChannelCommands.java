@@ -182,6 +182,7 @@ final class ChannelCommands {
             case Channel.EMAIL -> json.set("to", Json.MAPPER.valueToTree(channel.to()));
             default -> json.put("room", channel.room());
         }
+        channels.restoreQueue(channel.project(), channel.id());
         QueueStats queue = store.client().queues().blocking().stats(channel.queue());
         json.put("attempts_max", channel.attemptsMax())
                 .put("backoff_ms", channel.backoffMs())

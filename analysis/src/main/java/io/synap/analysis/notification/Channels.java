@@ -56,6 +56,7 @@ public final class Channels {
         catalogue
                 .list(Channel.KIND)
                 .forEach(channel -> lane(channel.project(), channel.id()).wake());
+        catalogue.list(Channel.KIND).forEach(channel -> restoreQueue(channel.project(), channel.id()));
     }
 
     public synchronized void stop() {
@@ -88,6 +89,7 @@ public final class Channels {
             PublishOptions options = PublishOptions.none().dedupId(report.id()).orderingKey(origin.id());
             byte[] body = Json.write(notification);
             for (String id : origin.channels()) {
+                restoreQueue(origin.project(), id);
                 if (ProjectRooms.unless(
                         ErrorCode.QUEUE_NOT_FOUND,
                         () -> queues.publish(Channel.queue(origin.project(), id), body, options))) {
@@ -105,6 +107,7 @@ public final class Channels {
     }
 
     Channel find(String project, String id) {
+        restoreQueue(project, id);
         return catalogue
                 .find(Channel.KIND, catalogue.project(project).id(), id)
                 .orElseThrow(() ->
@@ -130,6 +133,16 @@ public final class Channels {
                         .maxDeliveries(channel.attemptsMax())
                         .backoff(backoff, BACKOFF_MAX));
         catalogue.put(Channel.KIND, channel.project(), channel.id(), channel);
+    }
+
+    /** Creates the queue of a channel again if a client has deleted it. */
+    void restoreQueue(String project, String id) {
+        if (!ProjectRooms.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.length(Channel.queue(project, id)))) {
+            var _ = catalogue.exclusively(() -> {
+                catalogue.find(Channel.KIND, project, id).ifPresent(this::save);
+                return true;
+            });
+        }
     }
 
     void remove(Channel channel) {

@@ -23,6 +23,9 @@ final class Sender {
     /** Without quotes, comments and blanks, so it is safe in a header and in a command of SMTP. */
     private static final Pattern ADDRESS = Pattern.compile("[A-Za-z0-9._+=-]{1,64}@[A-Za-z0-9.-]{1,189}");
 
+    /** It becomes a part of mail and HTTP headers. */
+    private static final Pattern ID = Pattern.compile("[\\w-]{1,64}");
+
     private final BiConsumer<String, NewEvent<byte[]>> rooms;
     private final NotificationSettings settings;
     private final Webhooks webhooks;
@@ -72,6 +75,9 @@ final class Sender {
     void send(Channel channel, byte[] body) throws IOException, InterruptedException {
         check(channel);
         Notification notification = Json.read(body, Notification.class);
+        if (!ID.matcher(String.valueOf(notification.id())).matches()) {
+            throw refused("the id of a notification has 1 to 64 letters, digits and _-");
+        }
         switch (channel.type()) {
             case Channel.WEBHOOK ->
                 webhooks.post(URI.create(channel.url()), channel.secret(), notification.id(), body, WAIT_MAX);
