@@ -28,7 +28,7 @@ public final class AccountCommands {
             "--grant RESOURCE=ACTIONS",
             "",
             "A permission, such as queue:jobs-*=read,write or kv=read; can be repeated. Actions: read, write,"
-                    + " configure, admin, all.");
+                    + " configure, admin, all; inspect for queues; -@dangerous for *.");
     private static final Parameter<String> ROLE = Parameter.text("NAME", "name", "");
     private static final Parameter<String> KEY_NAME = Parameter.text("NAME", "name", "Describes the key.");
     private static final Parameter<String> OWNER =

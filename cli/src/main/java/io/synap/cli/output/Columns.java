@@ -21,6 +21,7 @@ public final class Columns {
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSX").withZone(ZoneOffset.UTC);
 
     private final List<Column> columns = new ArrayList<>();
+    private final List<String> flags = new ArrayList<>();
 
     /** A member whose name is the header. */
     public Columns column(String member) {
@@ -47,10 +48,22 @@ public final class Columns {
         return this;
     }
 
+    /** A boolean member, whose column is left out unless it is true in a row. */
+    public Columns flag(String member) {
+        flags.add(member);
+        return column(member);
+    }
+
     public void print(Output output, List<Value> rows) {
-        List<String> headers = columns.stream().map(Column::header).toList();
-        output.rows(
-                headers, output.isJson() ? rows : rows.stream().map(this::row).toList());
+        List<Value> shown =
+                output.isJson() ? rows : rows.stream().map(this::row).toList();
+        List<String> headers = columns.stream()
+                .map(Column::header)
+                .filter(header -> output.isJson()
+                        || !flags.contains(header)
+                        || shown.stream().map(row -> row.get(header)).anyMatch(cell -> !cell.isNull() && cell.flag()))
+                .toList();
+        output.rows(headers, shown);
     }
 
     private Value row(Value object) {

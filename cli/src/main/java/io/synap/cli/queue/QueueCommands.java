@@ -50,7 +50,8 @@ public final class QueueCommands {
             .column("dead letters", "dead_letters")
             .column("consumers")
             .column("oldest ms", "oldest_ready_age_ms")
-            .column("paused", "settings.paused");
+            .column("paused", "settings.paused")
+            .flag("internal");
     private static final Columns MESSAGES = new Columns()
             .column("id", "message_id")
             .column("state")
@@ -192,6 +193,7 @@ public final class QueueCommands {
                 .calls("queue.pause", done("paused"));
         queue.command("resume", "Resume deliveries of a paused queue.", QUEUE).calls("queue.resume", done("resumed"));
         queue.command("delete", "Delete a queue with its messages.", QUEUE)
+                .with(Parameter.flag("--force", "force", "Also if it is an internal queue of the server."))
                 .calls(
                         "queue.delete",
                         done(result -> "deleted, with " + result.get("messages").integer() + " messages"))

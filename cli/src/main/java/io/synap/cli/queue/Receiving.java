@@ -43,6 +43,7 @@ final class Receiving {
             .column("receipt")
             .column("priority")
             .column("delivery", "delivery_count")
+            .flag("redelivered")
             .instant("lease until", "lease_deadline_ms")
             .column("headers", "headers", headers -> headers.members().isEmpty() ? Value.nothing() : headers)
             .column("payload");
@@ -181,6 +182,9 @@ final class Receiving {
                 new EventText(output.style()).time(message.get("published_ms")).name(message.get("receipt"));
         if (message.get("delivery_count").integer() > 1) {
             line.detail("delivery", message.get("delivery_count"));
+        } else if (!message.get("redelivered").isNull()
+                && message.get("redelivered").flag()) {
+            line.detail("redelivered", message.get("redelivered"));
         }
         message.get("headers").members().forEach(line::detail);
         output.described(message, line.content(message.get("payload")).toString());

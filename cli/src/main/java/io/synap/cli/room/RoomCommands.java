@@ -59,7 +59,8 @@ public final class RoomCommands {
             .column("next", "next_offset")
             .column("bytes")
             .instant("created", "created_at")
-            .instant("oldest", "oldest_event_at");
+            .instant("oldest", "oldest_event_at")
+            .flag("internal");
     private static final Columns EVENTS_WITH_ROOM = Events.addTo(new Columns().column("room"));
 
     private RoomCommands() {}
@@ -138,6 +139,7 @@ public final class RoomCommands {
                 .calls("stream.xtrim", count("removed", "events removed"));
         stream.command("remove", "Remove one event.", ROOM, OFFSET).calls("stream.xdel", done("removed"));
         stream.command("delete", "Delete a room with its events and groups.", ROOM)
+                .with(Parameter.flag("--force", "force", "Also if it is an internal room of the server."))
                 .calls("stream.delete", done("deleted"))
                 .confirm("Delete room '%s' with its events and groups?");
     }

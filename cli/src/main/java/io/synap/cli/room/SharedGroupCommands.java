@@ -35,6 +35,7 @@ final class SharedGroupCommands {
     private static final Columns DELIVERIES = Events.addTo(new Columns()
             .column("receipt")
             .column("delivery", "delivery_count")
+            .flag("redelivered")
             .instant("lease until", "lease_ends_at"));
     private static final Columns PENDING = new Columns()
             .column("offset")

@@ -34,6 +34,10 @@ public final class BlockingQueues<T> {
         return Caller.await(queues.delete(queue));
     }
 
+    public long forceDelete(String queue) {
+        return Caller.await(queues.forceDelete(queue));
+    }
+
     public QueuePage list() {
         return Caller.await(queues.list());
     }

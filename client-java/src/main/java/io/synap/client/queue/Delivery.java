@@ -69,7 +69,12 @@ public final class Delivery<T> {
         return received.priority;
     }
 
-    /** How often the message was delivered, this delivery included. */
+    /** Whether the message was delivered before, also if that ended with a release or a lost connection. */
+    public boolean redelivered() {
+        return received.redelivered;
+    }
+
+    /** The deliveries that count towards {@link #maxDeliveries}, this one included. */
     public int deliveryCount() {
         return received.deliveryCount;
     }

@@ -103,6 +103,11 @@ public final class Queues<T> {
         return caller.call(DELETE, of(queue), Answers.number("messages"));
     }
 
+    /** As {@link #delete}, also for an internal queue of the server. */
+    public CompletionStage<Long> forceDelete(String queue) {
+        return caller.call(DELETE, of(queue).flag("force", true), Answers.number("messages"));
+    }
+
     /** Lists the first queue names, up to the server's limit for one page. */
     public CompletionStage<QueuePage> list() {
         return caller.call(LIST, Arguments.none(), Queues::page);
@@ -118,11 +123,17 @@ public final class Queues<T> {
 
     private static QueuePage page(WireValue payload) {
         Value answer = payload.tree();
-        List<String> names = answer.get("queues").elements().stream()
-                .filter(each -> each instanceof Value.Text)
-                .map(Value::text)
-                .toList();
-        return new QueuePage(names, answer.get("cursor").textIfAny());
+        return new QueuePage(
+                names(answer.get("queues")), answer.get("cursor").textIfAny(), names(answer.get("internal")));
+    }
+
+    private static List<String> names(Value list) {
+        return list.isNull()
+                ? List.of()
+                : list.elements().stream()
+                        .filter(each -> each instanceof Value.Text)
+                        .map(Value::text)
+                        .toList();
     }
 
     /** Returns the number of messages, dead letters not counted. */

@@ -18,6 +18,7 @@ final class Received {
     final byte[] payload;
     final int priority;
     final int deliveryCount;
+    final boolean redelivered;
     final int maxDeliveries;
     final long publishedMillis;
     final long leaseDeadlineMillis;
@@ -33,6 +34,8 @@ final class Received {
         payload = member(members, "payload").bytes();
         priority = (int) member(members, "priority").integer();
         deliveryCount = (int) member(members, "delivery_count").integer();
+        Value flag = member(members, "redelivered");
+        redelivered = flag.isNull() ? deliveryCount > 1 : flag.flag();
         maxDeliveries = (int) member(members, "max_deliveries").integer();
         publishedMillis = member(members, "published_ms").integer();
         leaseDeadlineMillis = member(members, "lease_deadline_ms").integer();

@@ -45,6 +45,11 @@ public final class BlockingRooms<T> {
         Caller.await(rooms.delete(room));
     }
 
+    /** See {@link Rooms#forceDelete}. */
+    public void forceDelete(String room) {
+        Caller.await(rooms.forceDelete(room));
+    }
+
     /** See {@link Rooms#list(String)}; the stream reads page after page. */
     public Stream<RoomInfo> list(String prefix) {
         return rooms.list(prefix).stream();

@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param lastStreamId the stream id of the newest event, 0-0 if the room never had one
  * @param bytes the size of the events, as retention counts it
  * @param entriesAdded the number of all events ever added
+ * @param internal whether the server keeps its own data in it
  */
 public record RoomInfo(
         String room,
@@ -27,7 +28,35 @@ public record RoomInfo(
         long entriesAdded,
         Instant created,
         Optional<Instant> oldest,
-        RoomSettings settings) {
+        RoomSettings settings,
+        boolean internal) {
+    public RoomInfo(
+            String room,
+            long epoch,
+            long length,
+            long firstOffset,
+            long nextOffset,
+            String lastStreamId,
+            long bytes,
+            long entriesAdded,
+            Instant created,
+            Optional<Instant> oldest,
+            RoomSettings settings) {
+        this(
+                room,
+                epoch,
+                length,
+                firstOffset,
+                nextOffset,
+                lastStreamId,
+                bytes,
+                entriesAdded,
+                created,
+                oldest,
+                settings,
+                false);
+    }
+
     static RoomInfo read(Value value) {
         return new RoomInfo(
                 value.get("room").text(),
@@ -40,7 +69,8 @@ public record RoomInfo(
                 value.get("entries_added").integer(),
                 Values.time(value.get("created_at")),
                 Values.timeIfAny(value.get("oldest_event_at")),
-                settings(value));
+                settings(value),
+                !value.get("internal").isNull());
     }
 
     static RoomSettings settings(Value value) {

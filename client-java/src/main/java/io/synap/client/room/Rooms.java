@@ -118,6 +118,11 @@ public final class Rooms<T> {
         return caller.call(RoomCommands.DELETE, of(room), RoomCommands.DONE);
     }
 
+    /** As {@link #delete}, also for an internal room of the server. */
+    public CompletionStage<Void> forceDelete(String room) {
+        return caller.call(RoomCommands.DELETE, of(room).flag("force", true), RoomCommands.DONE);
+    }
+
     /** The rooms whose names start with this prefix, read page by page. */
     public PagePublisher<RoomInfo> list(String prefix) {
         Objects.requireNonNull(prefix, "prefix");

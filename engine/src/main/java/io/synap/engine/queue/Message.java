@@ -103,6 +103,11 @@ public final class Message {
         return deliveryNumber(message) & DELIVERIES_MASK;
     }
 
+    /** Whether its last delivery followed another one, however that ended. */
+    public static boolean isRedelivered(long message) {
+        return deliveriesTotal(message) != 1;
+    }
+
     /** The number of deliveries since it was published or redriven. */
     public static int deliveryCount(long message) {
         return Memory.getUnsignedShort(message + 24);

@@ -15,6 +15,7 @@ import io.synap.protocol.memory.Memory;
  * 40  i64  end of the lease; 0 for never
  * 48  i32  number of deliveries
  * 52  u8   kind
+ * 53  u8   1 if the group has delivered the event before
  * </pre>
  */
 public final class Delivery {
@@ -75,6 +76,15 @@ public final class Delivery {
         return Memory.getUnsignedByte(delivery + 52) == CURSOR;
     }
 
+    /** Whether the group has delivered the event before, and it was not acknowledged. */
+    public static boolean isRedelivered(long delivery) {
+        return Memory.getUnsignedByte(delivery + 53) != 0;
+    }
+
+    static void setRedelivered(long target, boolean redelivered) {
+        Memory.putByte(target + 53, (byte) (redelivered ? 1 : 0));
+    }
+
     static void write(long target, int kind, long event, long pending) {
         Memory.putLong(target, event);
         Memory.putLong(target + 8, Pending.offset(pending));
@@ -84,6 +94,7 @@ public final class Delivery {
         Memory.putLong(target + 40, Pending.deadline(pending));
         Memory.putInt(target + 48, Pending.deliveries(pending));
         Memory.putByte(target + 52, (byte) kind);
+        setRedelivered(target, true);
     }
 
     /** Writes an event that needs no acknowledgement. */

@@ -89,7 +89,7 @@ final class GroupReads {
                 group.counts.delivered++;
                 group.counts.redelivered++;
                 group.ledger.hold(block, consumer, now, leaseEnd, oneMore(block));
-                sink(event, block, noAck, sink);
+                sink(event, block, noAck, true, sink);
                 if (noAck) {
                     settlement.done(group, block);
                 }
@@ -98,13 +98,14 @@ final class GroupReads {
         }
     }
 
-    private void sink(long event, long block, boolean noAck, ValueSink sink) {
+    private void sink(long event, long block, boolean noAck, boolean redelivered, ValueSink sink) {
         long delivery = scratch.address();
         if (noAck) {
             Delivery.writeDone(delivery, event);
         } else {
             Delivery.write(delivery, Delivery.EVENT, event, block);
         }
+        Delivery.setRedelivered(delivery, redelivered);
         sink.value(delivery);
     }
 
@@ -129,13 +130,13 @@ final class GroupReads {
             group.counts.delivered++;
             if (noAck) {
                 group.counts.acked++;
-                sink(event, 0, true, sink);
+                sink(event, 0, true, false, sink);
             } else {
                 // It may already be pending if the group's position was set back.
                 long present = group.pending(offset);
                 long block = present == 0 ? group.ledger.add(event) : present;
                 group.ledger.hold(block, consumer, now, leaseEnd, 1);
-                sink(event, block, false, sink);
+                sink(event, block, false, present != 0, sink);
             }
         }
     }

@@ -38,6 +38,18 @@ final class KeyIndex {
         return -1;
     }
 
+    /** The event with this key; 0 if there is none. */
+    long find(Room room, long key, int length) {
+        long hash = FieldCursor.hash(key, length, seed);
+        for (long from = 0; offsets.seek(hash, from, item) && item.major == hash; from = item.minor + 1) {
+            long event = room.event(item.minor);
+            if (event != 0 && cursor.of(event).seek(EventFields.KEY) && cursor.valueIs(key, length)) {
+                return event;
+            }
+        }
+        return 0;
+    }
+
     private boolean sameKey(long event, long other) {
         return cursor.of(event).seek(EventFields.KEY)
                 && otherCursor.of(other).seek(EventFields.KEY)

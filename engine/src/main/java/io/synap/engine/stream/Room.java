@@ -252,6 +252,11 @@ public final class Room extends RoomChunks implements Named {
         return chunkCount() == 0 ? 0 : chunk(chunkCount() - 1).lastEvent();
     }
 
+    /** The event with this key in a compacted room; 0 if there is none. */
+    public long eventWithKey(long key, int length) {
+        return keys == null ? 0 : keys.find(this, key, length);
+    }
+
     /** The event with this offset; 0 if there is none. */
     public long event(long offset) {
         int at = chunkOf(offset);

@@ -6,17 +6,22 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.server.security.Domain;
 import io.synap.server.security.Grant;
 import io.synap.server.security.Network;
+import io.synap.server.security.Permission;
 import io.synap.server.value.Fields;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** Accounts as JSON, in records of {@link AccountStore}. Thread-safe, no state. */
 final class AccountJson {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int ELEMENTS_MAX = 100_000;
     private static final int REPLAY_LEVEL = 3;
+    private static final int INSPECT_LEVEL = 5;
+    private static final Pattern INSPECT_LEVEL_ACTIONS =
+            Pattern.compile("\"actions\":\\[[^]]*(" + Permission.INSPECT.text() + "|" + Grant.DENY_DANGEROUS + ")");
 
     private AccountJson() {}
 
@@ -93,6 +98,9 @@ final class AccountJson {
 
     /** The feature level that a reader of this record must understand. Quotes in the other texts of a record are escaped. */
     static int level(String json) {
+        if (INSPECT_LEVEL_ACTIONS.matcher(json).find()) {
+            return INSPECT_LEVEL;
+        }
         return json.contains("\"resource\":\"" + Domain.REPLAY.text()) ? REPLAY_LEVEL : 1;
     }
 

@@ -186,4 +186,9 @@ public interface CommandCall {
 
     /** Answers that there is nothing to read, and counts it as {@link #missed}. */
     void absent(String message);
+
+    /** Whether it may delete an internal room or queue. */
+    default boolean isForced() {
+        return arguments().flag("force") || identity().equals(Identity.SERVER);
+    }
 }

@@ -2,6 +2,8 @@ package io.synap.server.command;
 
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
+import io.synap.server.node.Access;
+import io.synap.server.queue.ServerQueues;
 import io.synap.server.security.Permission;
 import io.synap.server.security.Rights;
 import io.synap.server.value.NativeText;
@@ -69,6 +71,17 @@ public final class AllowedNames {
     public void require(NativeRange name) {
         if (!all) {
             command.require(rights, name);
+        }
+    }
+
+    /**
+     * Checks what the name of a queue does not tell: a wildcard only inspects the job queues that the server consumes.
+     *
+     * @throws SynapException NO_PERMISSION
+     */
+    public void requireQueue(Access access, NativeRange queue) {
+        if (!all && command.writes() && ServerQueues.hasServerJobs(access, queue)) {
+            command.needs().forEach(each -> rights.requireNamedQueue(each, queue));
         }
     }
 

@@ -5,6 +5,7 @@ import io.synap.protocol.memory.NativeRange;
 import io.synap.server.quota.RequestClass;
 import io.synap.server.security.Domain;
 import io.synap.server.security.Identity;
+import io.synap.server.security.MissingGrantException;
 import io.synap.server.security.Permission;
 import io.synap.server.security.Rights;
 import java.util.ArrayList;
@@ -48,6 +49,7 @@ public final class CommandSpec {
     private Domain domain;
     private boolean onAll;
     private boolean secrets;
+    private boolean dangerous;
     private @Nullable RequestClass requestClass;
 
     private CommandSpec(String name, Family family, Permission permission, String summary, Set<CommandFlag> flags) {
@@ -86,6 +88,7 @@ public final class CommandSpec {
         copy.domain = domain;
         copy.onAll = onAll;
         copy.secrets = secrets;
+        copy.dangerous = dangerous;
         copy.requestClass = requestClass;
         change.accept(copy);
         return copy;
@@ -138,6 +141,11 @@ public final class CommandSpec {
     /** Its arguments can be secrets, so that nothing may show them. */
     CommandSpec withSecrets() {
         return with(spec -> spec.secrets = true);
+    }
+
+    /** It is in Redis' category {@code @dangerous}, although it needs no administrator. */
+    CommandSpec dangerous() {
+        return with(spec -> spec.dangerous = true);
     }
 
     /** Clients can call it by name too. */
@@ -256,6 +264,9 @@ public final class CommandSpec {
         if (!client.isValid()) {
             throw client.refusal();
         }
+        if (rights.deniesDangerous() && isDangerous()) {
+            throw new MissingGrantException(domain, name);
+        }
         if (isForEveryone()) {
             return;
         }
@@ -334,6 +345,11 @@ public final class CommandSpec {
         boolean onData = has(CommandFlag.READONLY) || has(CommandFlag.WRITE);
         boolean onAnyName = names.isEmpty() && !keys.any() && !has(CommandFlag.FAST);
         return onAnyName && (onData || permission == Permission.ADMIN) ? RequestClass.EXPENSIVE : RequestClass.GENERAL;
+    }
+
+    /** Whether {@code -@dangerous} denies it. */
+    public boolean isDangerous() {
+        return dangerous || (domain == Domain.ADMIN && permission == Permission.ADMIN);
     }
 
     /** Whether its arguments can be secrets. */

@@ -264,6 +264,7 @@ final class KeyCatalogue {
                 all("keys", "Returns the keys that match a pattern.")
                         .takes(PAGE)
                         .answers(KEYS)
+                        .dangerous()
                         .redis("KEYS", 2, KeySpec.NONE),
                 all("dbsize", "Returns the number of keys.")
                         .answers("size:integer")
@@ -282,16 +283,19 @@ final class KeyCatalogue {
                 CommandSpec.write(Family.KV, "kv.swapdb", "Exchanges two databases.")
                         .needs(Permission.READ, Permission.WRITE)
                         .onAll()
+                        .dangerous()
                         .redis("SWAPDB", 3, KeySpec.NONE, FAST)
                         .unnamed(),
                 CommandSpec.write(Family.KV, "kv.flushall", "Removes all keys.")
                         .answers("flushed:integer")
                         .onAll()
+                        .dangerous()
                         .redis("FLUSHALL", -1, KeySpec.NONE)
                         .countedAs("flush"),
                 CommandSpec.write(Family.KV, "kv.flushdb", "Removes the keys of one database.")
                         .answers("flushed:integer")
                         .onAll()
+                        .dangerous()
                         .redis("FLUSHDB", -1, KeySpec.NONE)
                         .countedAs("flush"));
     }
@@ -302,6 +306,7 @@ final class KeyCatalogue {
                         .redis("DUMP", 2, KeySpec.ONE)
                         .unnamed(),
                 CommandSpec.write(Family.KEY, "key.restore", "Creates a key from what DUMP has returned.")
+                        .dangerous()
                         .redis("RESTORE", -4, KeySpec.ONE, DENYOOM)
                         .unnamed());
     }

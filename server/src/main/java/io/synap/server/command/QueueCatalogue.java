@@ -115,19 +115,21 @@ final class QueueCatalogue {
                                 + " acked:integer nacked:integer rejected:integer leases_expired:integer"
                                 + " expired:integer dead_lettered:integer redriven:integer"
                                 + " dead_letters_dropped:integer removed:integer purged:integer redrive:any"
-                                + " settings:object")
+                                + " settings:object internal?:boolean")
                         .redis("QSTATS", 2, KeySpec.ONE),
                 CommandSpec.read(Family.QUEUE, "queue.list", "Lists queues by name.")
                         .takes(PAGE)
-                        .answers("queues:array cursor:any")
+                        .needs(Permission.INSPECT)
+                        .answers("queues:array internal?:array cursor:any")
                         .redis("QLIST", -1, KeySpec.NONE),
                 write("purge", "Removes the messages of a queue.")
                         .takes("scope?:string")
                         .answers("success:boolean purged:integer")
                         .redis("QPURGE", -2, KeySpec.ONE),
                 configure("delete", "Removes a queue with its messages.")
+                        .takes("force?:boolean")
                         .answers("success:boolean deleted:boolean queue:string messages:integer")
-                        .redis("QDELETE", 2, KeySpec.ONE),
+                        .redis("QDELETE", -2, KeySpec.ONE),
                 configure("pause", "Stops the delivery of messages.")
                         .answers("success:boolean paused:boolean")
                         .retried(Retry.FREELY)
@@ -167,7 +169,9 @@ final class QueueCatalogue {
     }
 
     private static CommandSpec read(String verb, String summary) {
-        return CommandSpec.read(Family.QUEUE, "queue." + verb, summary).of(Resource.QUEUE, "queue");
+        return CommandSpec.read(Family.QUEUE, "queue." + verb, summary)
+                .needs(Permission.INSPECT)
+                .of(Resource.QUEUE, "queue");
     }
 
     private static CommandSpec write(String verb, String summary) {

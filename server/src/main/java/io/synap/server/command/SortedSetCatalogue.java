@@ -101,9 +101,11 @@ final class SortedSetCatalogue {
                                 "Sorts a list, set or sorted set, and returns or stores the result.")
                         .unnamed()
                         .needs(Permission.READ, Permission.WRITE)
+                        .dangerous()
                         .redis("SORT", -2, KeySpec.ONE.storing(2), DENYOOM),
                 CommandSpec.read(Family.KEY, "key.sort_ro", "Sorts a list, set or sorted set, and returns the result.")
                         .unnamed()
+                        .dangerous()
                         .redis("SORT_RO", -2, KeySpec.ONE));
     }
 

@@ -126,7 +126,7 @@ final class StreamCatalogue {
                         .redis("XSETID", -3, KeySpec.ONE, DENYOOM, FAST)
                         .unnamed(),
                 CommandSpec.read(Family.STREAM, "stream.list", "Lists the names of all rooms.")
-                        .answers("rooms:array count:integer"),
+                        .answers("rooms:array internal?:array count:integer"),
                 CommandSpec.read(Family.STREAM, "stream.rooms", "Lists rooms with their figures.")
                         .takes("prefix?:string " + PAGE)
                         .answers(LIST)
@@ -134,7 +134,7 @@ final class StreamCatalogue {
                 read("info", "Returns the settings and the figures of a room.")
                         .answers("room:string epoch:integer length:integer first_offset:integer next_offset:integer"
                                 + " last_stream_id:string bytes:integer entries_added:integer created_at:integer"
-                                + " oldest_event_at:any retention:object compaction:string")
+                                + " oldest_event_at:any retention:object compaction:string internal?:boolean")
                         .countedAs("stats"),
                 read("stats", "Returns figures about a room.")
                         .answers("name:string message_count:integer min_offset:integer max_offset:integer"
@@ -148,7 +148,9 @@ final class StreamCatalogue {
                         .redis("XINFO", -2, KeySpec.AFTER_SUBCOMMAND)
                         .unnamed()
                         .countedAs("stats"),
-                configure("delete", "Removes a room with its events.").answers("success:boolean deleted:string"));
+                configure("delete", "Removes a room with its events.")
+                        .takes("force?:boolean")
+                        .answers("success:boolean deleted:string"));
     }
 
     private static List<CommandSpec> groups() {

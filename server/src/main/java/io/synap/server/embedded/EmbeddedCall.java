@@ -109,7 +109,7 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
 
     @Override
     public final Identity identity() {
-        return Identity.OPEN;
+        return transport.identity;
     }
 
     @Override

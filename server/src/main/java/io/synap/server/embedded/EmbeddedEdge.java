@@ -7,6 +7,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.server.call.CallMetrics;
 import io.synap.server.family.Services;
 import io.synap.server.presence.Presence;
+import io.synap.server.security.Identity;
 import io.synap.server.value.ProtoFrames;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,8 +72,13 @@ public final class EmbeddedEdge implements AutoCloseable {
 
     /** Creates the transport of a client. It ends with the client or with the server. */
     public Transport newTransport() {
+        return newTransport(Identity.OPEN);
+    }
+
+    /** The same for a client whose calls have this identity. */
+    public Transport newTransport(Identity identity) {
         EmbeddedTransport transport =
-                new EmbeddedTransport(this, loops.get(made.getAndIncrement() & (loops.size() - 1)));
+                new EmbeddedTransport(this, loops.get(made.getAndIncrement() & (loops.size() - 1)), identity);
         transports.add(transport);
         if (closed) {
             transport.close(stopped());

@@ -11,6 +11,7 @@ import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireValue;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.security.Identity;
 import io.synap.server.value.Fields;
 import java.util.ArrayList;
 import java.util.Map;
@@ -32,6 +33,8 @@ final class EmbeddedTransport implements Transport {
 
     private static final long SUBSCRIBE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
+    final Identity identity;
+
     private final EmbeddedEdge edge;
     private final EmbeddedLoop home;
     private final EmbeddedConnection connection;
@@ -42,7 +45,8 @@ final class EmbeddedTransport implements Transport {
     private final AtomicReference<@Nullable SynapClientException> closed = new AtomicReference<>();
 
     /** @param home the loop of its subscriptions */
-    EmbeddedTransport(EmbeddedEdge edge, EmbeddedLoop home) {
+    EmbeddedTransport(EmbeddedEdge edge, EmbeddedLoop home, Identity identity) {
+        this.identity = identity;
         this.edge = edge;
         this.home = home;
         this.connection = new EmbeddedConnection(this, home);

@@ -53,7 +53,9 @@ final class Visitor implements Identity {
         if (last == null || last.most() != most) {
             Rights given = welcome.grants() == null
                     ? most.unguarded()
-                    : Rights.of(welcome.grants(), user()).within(most.unguarded());
+                    : Rights.of(welcome.grants(), user())
+                            .within(most.unguarded())
+                            .withoutRoom(settings.auditRoom());
             last = new Known(most, given.guardedBy(settings.namespaces(), false));
             known = last;
         }

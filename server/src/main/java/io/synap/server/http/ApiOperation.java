@@ -16,6 +16,7 @@ import io.synap.server.command.LeaderCommands;
 import io.synap.server.command.Shape;
 import io.synap.server.http.ApiExample.Content;
 import io.synap.server.http.ApiFields.Place;
+import io.synap.server.security.Permission;
 import io.vertx.core.http.HttpMethod;
 import java.util.List;
 import java.util.Locale;
@@ -60,7 +61,8 @@ final class ApiOperation {
         if (route.isPublic()) {
             operation.put("description", "It needs no login: its path is the secret. It ignores unknown parameters.");
         } else if (!command.isForEveryone()) {
-            String permission = command.permission().name().toLowerCase(Locale.ROOT);
+            String permission =
+                    (command.needs().contains(Permission.INSPECT) ? Permission.INSPECT : command.permission()).text();
             String others = route.query().knows("unknown") ? "It ignores unknown parameters. " : "";
             operation.put("description", (hasFilters() ? FILTERS : others) + "Permission: `" + permission + "`.");
         }

@@ -62,7 +62,7 @@ final class QueueRoutes {
                 Route.get(QUEUE)
                         .to(queues.queues()::describe)
                         .command("queue.stats", "Return the settings and statistics of a queue.")
-                        .answers("name:string settings:object stats:object"),
+                        .answers("name:string settings:object stats:object internal?:boolean"),
                 Route.get(QUEUE + "/stats").command("queue.stats", "Return the statistics of a queue."),
                 Route.delete(QUEUE)
                         .command("queue.delete", "Delete a queue with its messages.")
@@ -189,8 +189,8 @@ final class QueueRoutes {
                         .query("wait_ms?:integer lease_ms?:integer ack_deadline_secs?:integer no_ack?:boolean"
                                 + " type?:string")
                         .answers("message_id:any payload:any priority:any retry_count:any max_retries:any headers:any"
-                                + " receipt?:any delivery_count?:any max_deliveries?:any published_ms?:any"
-                                + " lease_deadline_ms?:any")
+                                + " receipt?:any delivery_count?:any redelivered?:boolean max_deliveries?:any"
+                                + " published_ms?:any lease_deadline_ms?:any")
                         .changing(),
                 Route.post(SHORT_QUEUE + "/ack")
                         .command("queue.ack", "Acknowledge a message.")

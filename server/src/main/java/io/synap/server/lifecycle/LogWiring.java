@@ -21,6 +21,7 @@ import io.synap.server.embedded.EmbeddedEdge;
 import io.synap.server.family.Services;
 import io.synap.server.node.Node;
 import io.synap.server.security.AuditLog;
+import io.synap.server.security.Identity;
 import io.synap.server.source.NotificationNetwork;
 import io.synap.server.source.SourceNetwork;
 import io.vertx.core.Vertx;
@@ -149,7 +150,7 @@ public final class LogWiring implements AutoCloseable {
         if (edge == null) {
             edge = new EmbeddedEdge(all, () -> CallMetrics.NONE, SUBSCRIPTIONS_MAX);
         }
-        return SynapClient.over(edge.newTransport(), new ClientOptions());
+        return SynapClient.over(edge.newTransport(Identity.SERVER), new ClientOptions());
     }
 
     /** The analysis executes no command after this method has returned. */

@@ -82,8 +82,7 @@ final class DataTools {
     private static List<Tool> queues() {
         return List.of(
                 paged(Tool.of("queue_list", "queue.list", "Lists the names of queues."), 2)
-                        .showing((result, input) ->
-                                DataViews.list("queues", result.path("queues"), result.path("cursor"), input)),
+                        .showing(DataViews::queues),
                 queue("queue_create", "queue.create", "Creates a queue with the default settings.")
                         .sending((payload, _) -> payload.put("nx", true))
                         .hinting(IDEMPOTENT),

@@ -1,6 +1,7 @@
 package io.synap.server.mcp;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.portion.Portion;
@@ -10,6 +11,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Shows the results of commands on keys, queues and rooms within the budget of a tier. Stateless. */
 final class DataViews {
@@ -18,7 +20,8 @@ final class DataViews {
     /** What the tier {@code minimal} shows of a key, a queue, a message, a room or an event. */
     private static final Set<String> MINIMAL =
             Set.of(("key version ttl_ms depth ready in_flight dead_letters message_id receipt state delivery_count"
-                            + " payload_length preview preview_base64 room length offset event data data_base64 fields")
+                            + " payload_length preview preview_base64 room length offset event data data_base64 fields"
+                            + " redelivered queue internal")
                     .split(" ", -1));
 
     /** What only the tier {@code full} shows of them. */
@@ -85,6 +88,19 @@ final class DataViews {
         return cursor.isTextual()
                 ? json.put("cursor", cursor.asText()).put("more", "Repeat the call with this cursor for the rest.")
                 : json;
+    }
+
+    /** A page of queue names. An internal queue is an object with that mark. */
+    static ObjectNode queues(JsonNode result, ToolInput input) {
+        Set<JsonNode> internal = result.path("internal").valueStream().collect(Collectors.toSet());
+        ArrayNode rows = JsonNodeFactory.instance.arrayNode();
+        for (JsonNode name : result.path("queues")) {
+            rows.add(
+                    internal.contains(name)
+                            ? rows.objectNode().put("internal", true).set("queue", name)
+                            : name);
+        }
+        return list("queues", rows, result.path("cursor"), input);
     }
 
     /** A page of events. The next one starts at the first event that is not shown. */

@@ -85,6 +85,11 @@ public final class Access extends ShardHolder {
         }
     }
 
+    /** See {@link ServerRooms#isInternal}. */
+    public boolean isInternalRoom(byte[] name) {
+        return node.serverRooms().isInternal(name);
+    }
+
     /** See {@link ServerRooms#defaultsOf}. */
     public @Nullable Settings defaultsOf(NativeRange room) {
         return node.serverRooms().defaultsOf(database(), room);

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class FeatureLevel {
     /** The highest level that this version understands. Tests set the property, to have several versions. */
-    public static final int MAX = Integer.getInteger("synap.feature_level", 4);
+    public static final int MAX = Integer.getInteger("synap.feature_level", 5);
 
     /** The level from which settings are replicated, and shard groups share their function libraries. */
     public static final int SHARED_STATE = 4;

@@ -5,6 +5,8 @@ import io.synap.engine.Engine;
 import io.synap.engine.Shard;
 import io.synap.protocol.Partitions;
 import io.synap.protocol.Slots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
@@ -55,7 +57,7 @@ public final class ServerRooms {
             Shard shard = engine.shard(index);
             shard.lock();
             try {
-                shard.streams().tables().mark(name -> isByName(name) || Partitions.partitionOfRoom(name) >= 0);
+                shard.streams().tables().mark(name -> isInternal(name) || Partitions.partitionOfRoom(name) >= 0);
             } finally {
                 shard.unlock();
             }
@@ -72,10 +74,17 @@ public final class ServerRooms {
 
     /** Whether a room with this name in this database belongs to the server. */
     public boolean contain(int database, byte[] name) {
-        return database == 0 && (isByName(name) || isPartition(name));
+        return database == 0 && (isInternal(name) || isPartition(name));
     }
 
-    private boolean isByName(byte[] name) {
+    /** The error for deleting an internal room or queue without {@code force}. */
+    public static SynapException needsForce(String kind) {
+        return new SynapException(
+                ErrorCode.INVALID_ARGUMENT, "this " + kind + " is internal to the server; deleting it needs force");
+    }
+
+    /** Whether the server keeps its own data in a room with this name. */
+    public boolean isInternal(byte[] name) {
         return (name.length > 0 && isReserved(name)) || startsWith(name, LOGS) || startsWith(name, AUDIT);
     }
 

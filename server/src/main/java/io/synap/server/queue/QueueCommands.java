@@ -22,6 +22,7 @@ import io.synap.protocol.operation.QueueSetting;
 import io.synap.server.limit.HeapLimit;
 import io.synap.server.limit.Limit;
 import io.synap.server.node.Access;
+import io.synap.server.node.ServerRooms;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -84,6 +85,14 @@ public final class QueueCommands {
     /** Stops deliveries, or starts them again. */
     public Outcome pause(NativeRange queue, boolean paused) {
         return configure(queue, Mode.UPDATE, Map.of(QueueSetting.PAUSED, paused ? 1L : 0L));
+    }
+
+    /** As {@link #delete(NativeRange)}, for a client: an internal queue needs {@code force}. */
+    public Outcome delete(NativeRange queue, boolean force) {
+        if (!force && ServerQueues.isInternal(queue.toArray())) {
+            throw ServerRooms.needsForce("queue");
+        }
+        return delete(queue);
     }
 
     /** Deletes a queue; the outcome's number is the number of its messages, including dead letters. */

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /** ACL: users in the words of Redis, see {@link AclRules}. Confined to one event loop. */
 final class AclCommands {
     private static final String DEFAULT_USER = "default";
-    private static final List<String> CATEGORIES = List.of("all", "read", "write", "admin");
+    private static final List<String> CATEGORIES = List.of("all", "read", "write", "admin", "dangerous");
     private static final List<String> ABOUT_USERS = List.of("USERS", "LIST", "GETUSER", "SETUSER", "DELUSER");
     private static final int REFUSALS_SHOWN = 10;
     private static final int BITS_DEFAULT = 256;
@@ -125,8 +125,10 @@ final class AclCommands {
 
     private static boolean isIn(CommandSpec spec, String category) {
         return category.equals("all")
+                || (category.equals("dangerous") && spec.isDangerous())
                 || spec.needs().stream()
                         .map(each -> each == Permission.CONFIGURE ? Permission.WRITE : each)
+                        .map(each -> each == Permission.INSPECT ? Permission.READ : each)
                         .anyMatch(each -> each.text().equals(category));
     }
 

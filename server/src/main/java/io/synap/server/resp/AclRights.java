@@ -19,19 +19,23 @@ import java.util.stream.Stream;
  * @param channels patterns of channels
  * @param others grants that Redis has no rules for
  */
-record AclRights(Set<Permission> commands, List<Keys> keys, List<String> channels, List<Grant> others) {
+record AclRights(
+        Set<Permission> commands, List<Keys> keys, List<String> channels, List<Grant> others, boolean deniesDangerous) {
     static final String ALL = "*";
     /** What {@code @write} stands for. */
     static final Set<Permission> WRITE = EnumSet.of(Permission.WRITE, Permission.CONFIGURE);
 
-    private static final Set<Permission> EVERYTHING = EnumSet.allOf(Permission.class);
-    private static final Set<Permission> DATA = EnumSet.complementOf(EnumSet.of(Permission.ADMIN));
+    /** What {@code @all} stands for. */
+    static final Set<Permission> EVERYTHING = EnumSet.complementOf(EnumSet.of(Permission.INSPECT));
+
+    private static final Set<Permission> DATA = EnumSet.complementOf(EnumSet.of(Permission.INSPECT, Permission.ADMIN));
     private static final List<Domain> WITH_KEYS = List.of(Domain.KV, Domain.QUEUE, Domain.STREAM);
 
     /** No rights. */
-    static final AclRights NONE = new AclRights(Set.of(), List.of(), List.of(), List.of());
+    static final AclRights NONE = new AclRights(Set.of(), List.of(), List.of(), List.of(), false);
 
-    static final AclRights FULL = new AclRights(EVERYTHING, List.of(new Keys(ALL, DATA)), List.of(ALL), List.of());
+    static final AclRights FULL =
+            new AclRights(EVERYTHING, List.of(new Keys(ALL, DATA)), List.of(ALL), List.of(), false);
 
     /**
      * Names of keys.
@@ -55,7 +59,17 @@ record AclRights(Set<Permission> commands, List<Keys> keys, List<String> channel
     }
 
     static AclRights of(List<Grant> grants) {
-        if (grants.contains(new Grant(ALL, EVERYTHING))) {
+        AclRights allowed = allowedBy(grants.stream()
+                .filter(grant -> !grant.permissions().isEmpty())
+                .map(grant -> new Grant(grant.resource(), grant.permissions()))
+                .toList());
+        return grants.stream().anyMatch(Grant::deniesDangerous)
+                ? new AclRights(allowed.allowed(DATA), allowed.keys, allowed.channels, allowed.others, true)
+                : allowed;
+    }
+
+    private static AclRights allowedBy(List<Grant> grants) {
+        if (grants.stream().anyMatch(grant -> administers(grant, ALL))) {
             return FULL;
         }
         Set<Grant> left = new LinkedHashSet<>(grants);
@@ -82,10 +96,15 @@ record AclRights(Set<Permission> commands, List<Keys> keys, List<String> channel
         }
         Set<Permission> data = Set.copyOf(commands);
         keys.replaceAll(each -> each.modes().equals(data) ? new Keys(each.pattern(), DATA) : each);
-        if (left.remove(new Grant(Domain.ADMIN.text(), EVERYTHING))) {
+        if (left.removeIf(grant -> administers(grant, "admin") || administers(grant, "admin:*"))) {
             commands.add(Permission.ADMIN);
         }
-        return new AclRights(commands, keys, channels, List.copyOf(left));
+        return new AclRights(commands, keys, channels, List.copyOf(left), false);
+    }
+
+    /** The action admin includes all others, so {@code -@admin} must find it without them too. */
+    private static boolean administers(Grant grant, String resource) {
+        return grant.resource().equals(resource) && grant.permissions().contains(Permission.ADMIN);
     }
 
     private static boolean isModes(Set<Permission> permissions) {
@@ -117,6 +136,9 @@ record AclRights(Set<Permission> commands, List<Keys> keys, List<String> channel
         if (commands.contains(Permission.ADMIN)) {
             grants.add(new Grant(Domain.ADMIN.text(), EVERYTHING));
         }
+        if (deniesDangerous) {
+            grants.add(new Grant(ALL, Set.of(), true));
+        }
         return grants;
     }
 
@@ -136,7 +158,7 @@ record AclRights(Set<Permission> commands, List<Keys> keys, List<String> channel
                 .filter(commands::contains)
                 .map(each -> " +@" + each.text())
                 .collect(Collectors.joining());
-        return "-@all" + categories;
+        return "-@all" + categories + (deniesDangerous ? " " + Grant.DENY_DANGEROUS : "");
     }
 
     String keyRules() {

@@ -22,13 +22,18 @@ final class AclRules {
     private static final String SUPPORTED =
             "supported are on, off, >password, <password, resetpass, ~pattern, %R~pattern, %W~pattern, allkeys,"
                 + " resetkeys, &pattern, allchannels, resetchannels, +@all, +@read, +@write, +@admin, each with - too,"
-                + " allcommands, nocommands and reset";
+                + " -@dangerous, allcommands, nocommands and reset";
 
     private @Nullable Boolean enabled;
     private @Nullable String password;
     private @Nullable String removedPassword;
     private boolean withoutPassword;
     private boolean changesRights;
+    private boolean deniesDangerous;
+
+    /** A category that was added after the last {@code -@dangerous}. In Redis it would allow some dangerous commands again. */
+    private @Nullable String addedCategory;
+
     /** Whether keys or channels were added, which are worth nothing without commands. */
     private boolean adds;
 
@@ -45,6 +50,7 @@ final class AclRules {
         keys.addAll(present.keys());
         channels.addAll(present.channels());
         others.addAll(present.others());
+        deniesDangerous = present.deniesDangerous();
     }
 
     /** @throws SynapException INVALID_ARGUMENT if the rule is not supported */
@@ -69,6 +75,12 @@ final class AclRules {
             }
             case "allcommands" -> addCommands("+@all");
             case "nocommands" -> addCommands("-@all");
+            case Grant.DENY_DANGEROUS -> {
+                changesRights = true;
+                deniesDangerous = true;
+                addedCategory = null;
+                commands.remove(Permission.ADMIN);
+            }
             case "reset" -> reset();
             default -> addWithSign(rule);
         }
@@ -79,6 +91,7 @@ final class AclRules {
         password = null;
         withoutPassword = true;
         changesRights = true;
+        deniesDangerous = false;
         commands.clear();
         keys.clear();
         channels.clear();
@@ -140,15 +153,20 @@ final class AclRules {
 
     private void addCommands(String rule) {
         Set<Permission> category = switch (rule.substring(1).toLowerCase(Locale.ROOT)) {
-            case "@all" -> EnumSet.allOf(Permission.class);
+            case "@all" -> AclRights.EVERYTHING;
             case "@read" -> EnumSet.of(Permission.READ);
             case "@write" -> AclRights.WRITE;
             case "@admin" -> EnumSet.of(Permission.ADMIN);
             default ->
-                throw refused(rule, "permissions are for categories: @all, @read, @write and @admin, not for commands");
+                throw refused(
+                        rule,
+                        "permissions are for categories: @all, @read, @write, @admin and -@dangerous, not for"
+                                + " commands");
         };
         changesRights = true;
+        deniesDangerous &= !category.equals(AclRights.EVERYTHING);
         if (rule.charAt(0) == '+') {
+            addedCategory = rule;
             commands.addAll(category);
         } else {
             commands.removeAll(category);
@@ -177,6 +195,10 @@ final class AclRules {
 
     /** @throws SynapException INVALID_ARGUMENT if keys are without commands, which could not be stored */
     void check() {
+        if (deniesDangerous && addedCategory != null) {
+            throw refused(
+                    addedCategory, "it has dangerous commands; put -@dangerous after it, or begin with +@all or -@all");
+        }
         AclRights rights = rights();
         if (adds && rights.allowed(EnumSet.allOf(Permission.class)).stream().allMatch(Permission.ADMIN::equals)) {
             throw Call.error("keys and channels need commands in the same ACL SETUSER: +@read, +@write or +@all");
@@ -188,7 +210,7 @@ final class AclRules {
     }
 
     private AclRights rights() {
-        return new AclRights(commands, List.copyOf(keys), List.copyOf(channels), others);
+        return new AclRights(commands, List.copyOf(keys), List.copyOf(channels), others, deniesDangerous);
     }
 
     /** The user after these rules. Rules on rights replace roles by what they grant. */

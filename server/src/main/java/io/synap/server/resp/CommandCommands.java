@@ -132,6 +132,8 @@ final class CommandCommands {
         }
         if (spec.has(CommandFlag.ADMIN)) {
             categories.add("@admin");
+        }
+        if (spec.isDangerous()) {
             categories.add("@dangerous");
         }
         categories.add(spec.has(CommandFlag.FAST) ? "@fast" : "@slow");

@@ -92,7 +92,12 @@ final class CommandTable {
         CommandSpec spec = CommandCatalogue.ALL.get(index);
         commands.put(
                 respName,
-                new Command(index, spec, respName.toLowerCase(Locale.ROOT), spec.has(CommandFlag.WRITE), handler));
+                new Command(
+                        index,
+                        spec,
+                        respName.toLowerCase(Locale.ROOT),
+                        spec.has(CommandFlag.WRITE),
+                        QueueAdminCommands.authorized(spec, handler)));
     }
 
     private void requireComplete() {

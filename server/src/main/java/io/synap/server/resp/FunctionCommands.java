@@ -183,7 +183,13 @@ final class FunctionCommands {
         call.caller().suspend().completeAfter(done, (reply, _) -> answer.accept(reply));
     }
 
+    /** The code of a library can contain secrets, and only an administrator can have loaded it. */
+    private static void requireCodeAccess(Call call) {
+        call.allowed().rights().requireAll(Domain.ADMIN, Permission.ADMIN);
+    }
+
     private void dump(Call call) {
+        requireCodeAccess(call);
         call.reply()
                 .bulk(Payload.ofLibraries(libraries.all().values().stream()
                         .map(library -> library.script().code())
@@ -196,6 +202,7 @@ final class FunctionCommands {
         int at = 2;
         while (at < call.count()) {
             if (!withCode && call.is(at, "WITHCODE")) {
+                requireCodeAccess(call);
                 withCode = true;
             } else if (pattern != null || !call.is(at, "LIBRARYNAME")) {
                 throw Call.error("Unknown argument " + CommandTable.cText(call.arguments(), at, NAME_BYTES_MAX));

@@ -3,8 +3,11 @@ package io.synap.server.resp;
 import io.synap.engine.family.Outcome;
 import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.server.command.CommandSpec;
 import io.synap.server.queue.QueueCursor;
 import io.synap.server.queue.QueueReport;
+import io.synap.server.queue.ServerQueues;
+import io.synap.server.security.Domain;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +24,7 @@ final class QueueAdminCommands {
 
     void register(CommandTable table) {
         table.add("QCREATE", this::create);
-        table.add("QDELETE", call -> number(call, call.queues().delete(call.nameAt(1))));
+        table.add("QDELETE", QueueAdminCommands::delete);
         table.add("QPURGE", QueueAdminCommands::purge);
         table.add("QPAUSE", call -> ok(call, call.queues().pause(call.nameAt(1), true)));
         table.add("QRESUME", call -> ok(call, call.queues().pause(call.nameAt(1), false)));
@@ -34,6 +37,25 @@ final class QueueAdminCommands {
         settings.parse(call, 2);
         Mode mode = settings.onlyNew() ? Mode.CREATE : Mode.EITHER;
         ok(call, call.queues().configure(call.nameAt(1), mode, settings.changes()));
+    }
+
+    /** The handler with the check of {@link io.synap.server.command.AllowedNames#requireQueue}, if its command changes a queue. */
+    static CommandHandler authorized(CommandSpec spec, CommandHandler handler) {
+        if (spec.domain() != Domain.QUEUE || !spec.writes()) {
+            return handler;
+        }
+        return call -> {
+            call.allowed().requireQueue(call.access(), call.nameAt(1));
+            handler.execute(call);
+        };
+    }
+
+    private static void delete(Call call) {
+        boolean force = call.count() == 3 && call.is(2, "FORCE");
+        if (call.count() > 2 && !force) {
+            throw Call.syntax();
+        }
+        number(call, call.queues().delete(call.nameAt(1), force));
     }
 
     private static void purge(Call call) {
@@ -77,21 +99,30 @@ final class QueueAdminCommands {
     private static void list(Call call) {
         int count = LIST_COUNT;
         byte @Nullable [] after = null;
-        for (int i = 1; i < call.count(); i += 2) {
+        boolean withInternal = false;
+        for (int i = 1; i < call.count(); i++) {
             boolean more = i + 1 < call.count();
             if (more && call.is(i, "CURSOR")) {
-                after = QueueCursor.read(call.text(i + 1));
+                after = QueueCursor.read(call.text(++i));
             } else if (more && call.is(i, "COUNT")) {
-                count = count(call, i + 1);
+                count = count(call, ++i);
+            } else if (call.is(i, "WITHINTERNAL")) {
+                withInternal = true;
             } else {
                 throw Call.syntax();
             }
         }
         List<byte[]> names = call.queues().names(after, count, call.allowed().filter());
-        call.reply().array(2);
+        call.reply().array(withInternal ? 3 : 2);
         call.reply().bulk(Objects.requireNonNullElse(QueueCursor.next(names, count), QueueCursor.START));
         call.reply().array(names.size());
         names.forEach(call.reply()::bulk);
+        if (withInternal) {
+            List<byte[]> internal =
+                    names.stream().filter(ServerQueues::isInternal).toList();
+            call.reply().array(internal.size());
+            internal.forEach(call.reply()::bulk);
+        }
     }
 
     /** Reads the number of elements of a page. */

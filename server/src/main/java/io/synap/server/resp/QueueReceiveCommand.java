@@ -16,7 +16,7 @@ import java.util.List;
  * Commands that receive messages. Confined to one event loop.
  *
  * <p>The reply to QRECEIVE is an array of messages, each {@code [receipt, payload, delivery count, priority, published
- * (milliseconds since 1970), headers]}; null if there is none.
+ * (milliseconds since 1970), headers]}; null if there is none. WITHREDELIVERED appends 1 or 0 to each.
  */
 final class QueueReceiveCommand {
     /** The names of a command that waits, while it tries again. */
@@ -42,6 +42,7 @@ final class QueueReceiveCommand {
     private long leaseMillis;
     private long waitMillis;
     private boolean noAck;
+    private boolean withRedelivered;
 
     void register(CommandTable table) {
         table.add("QRECEIVE", this::receive);
@@ -102,7 +103,7 @@ final class QueueReceiveCommand {
     private boolean receiveFew(Call call) {
         boolean found = receive(call, messagesMax) > 0;
         if (found) {
-            write(call.reply(), call.receiver());
+            write(call.reply(), call.receiver(), withRedelivered);
         }
         return found;
     }
@@ -135,7 +136,7 @@ final class QueueReceiveCommand {
         Progress progress = call.progress();
         try {
             int received = receive(call, step);
-            writeMessages(progress.gathered(call), call.receiver());
+            writeMessages(progress.gathered(call), call.receiver(), withRedelivered);
             progress.add(received);
             return received;
         } catch (SynapException refused) {
@@ -152,10 +153,13 @@ final class QueueReceiveCommand {
         leaseMillis = 0;
         waitMillis = 0;
         noAck = false;
+        withRedelivered = false;
         for (int i = 3; i < call.count(); i++) {
             boolean more = i + 1 < call.count();
             if (call.is(i, "NOACK")) {
                 noAck = true;
+            } else if (call.is(i, "WITHREDELIVERED")) {
+                withRedelivered = true;
             } else if (call.is(i, "COUNT") && more) {
                 messagesMax = call.smallInteger(++i);
                 if (messagesMax < 1) {
@@ -174,23 +178,26 @@ final class QueueReceiveCommand {
         }
     }
 
-    private static void write(Reply reply, QueueReceiver receiver) {
+    private static void write(Reply reply, QueueReceiver receiver, boolean withRedelivered) {
         reply.array(receiver.messages().count());
-        writeMessages(reply, receiver);
+        writeMessages(reply, receiver, withRedelivered);
     }
 
-    private static void writeMessages(Reply reply, QueueReceiver receiver) {
+    private static void writeMessages(Reply reply, QueueReceiver receiver, boolean withRedelivered) {
         MessageCopies messages = receiver.messages();
         Access access = receiver.commands().access();
         for (int i = 0; i < messages.count(); i++) {
             long message = messages.message(i);
-            reply.array(MESSAGE_FIELDS);
+            reply.array(MESSAGE_FIELDS + (withRedelivered ? 1 : 0));
             reply.receipt(Message.id(message), Message.deliveryNumber(message));
             payload(reply, messages, i);
             reply.integer(Message.deliveryCount(message));
             reply.integer(Message.priority(message));
             reply.integer(access.toWall(Message.publishedMillis(message)));
             headers(reply, message);
+            if (withRedelivered) {
+                reply.integer(Message.isRedelivered(message) ? 1 : 0);
+            }
         }
     }
 
@@ -225,6 +232,7 @@ final class QueueReceiveCommand {
         private final int messagesMax;
         private final long leaseMillis;
         private final boolean noAck;
+        private final boolean withRedelivered = QueueReceiveCommand.this.withRedelivered;
 
         Waiting(QueueReceiver receiver, Call call, int messagesMax, long leaseMillis, boolean noAck) {
             this.receiver = receiver;
@@ -239,7 +247,7 @@ final class QueueReceiveCommand {
         public boolean answer(Reply reply, boolean last) {
             receiver.commands().admit(queueName.set(queue), consumerName.set(consumer), noAck);
             if (receiver.receive(queueName, consumerName, messagesMax, leaseMillis, noAck) > 0) {
-                write(reply, receiver);
+                write(reply, receiver, withRedelivered);
             } else if (last) {
                 reply.nullArray();
             } else {

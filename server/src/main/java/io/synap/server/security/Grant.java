@@ -16,13 +16,25 @@ import java.util.stream.Stream;
  *
  * @param resource a domain, a colon and a pattern of names as in Redis' KEYS, such as {@code queue:mail-*}; {@code ${user}}
  *     in the pattern stands for the name of the user; a domain alone, or {@code *}, stands for all names
+ * @param deniesDangerous whether its holder may execute no dangerous command, whatever other grants allow
  */
-public record Grant(String resource, Set<Permission> permissions) {
+public record Grant(String resource, Set<Permission> permissions, boolean deniesDangerous) {
+    /** The action for {@link #deniesDangerous}. */
+    public static final String DENY_DANGEROUS = "-@dangerous";
+
     private static final String ALL = "*";
     private static final int RESOURCE_CHARS_MAX = 1024;
 
     public Grant {
-        permissions = Set.copyOf(permissions);
+        // Where inspect is implied it is not stored, because it needs a higher feature level.
+        boolean implied = permissions.contains(Permission.READ) || permissions.contains(Permission.ADMIN);
+        permissions = permissions.stream()
+                .filter(each -> !implied || each != Permission.INSPECT)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    public Grant(String resource, Set<Permission> permissions) {
+        this(resource, permissions, false);
     }
 
     /**
@@ -35,15 +47,23 @@ public record Grant(String resource, Set<Permission> permissions) {
         if (resource.length() > RESOURCE_CHARS_MAX) {
             throw invalid("a resource has at most " + RESOURCE_CHARS_MAX + " characters");
         }
-        var _ = domains(resource);
+        Set<Domain> domains = domains(resource);
+        boolean denies = actions.contains(DENY_DANGEROUS);
         EnumSet<Permission> permissions = EnumSet.noneOf(Permission.class);
         for (String action : actions) {
-            permissions.addAll(permissions(action));
+            permissions.addAll(action.equals(DENY_DANGEROUS) ? List.of() : permissions(action));
         }
-        if (permissions.isEmpty()) {
+        if (permissions.isEmpty() && !denies) {
             throw invalid("a grant needs an action; known are " + known(Permission.values()));
         }
-        return new Grant(resource, permissions);
+        if (denies && !resource.equals(ALL)) {
+            throw invalid(DENY_DANGEROUS + " is only for the resource *");
+        }
+        Grant grant = new Grant(resource, permissions, denies);
+        if (grant.permissions.contains(Permission.INSPECT) && !domains.contains(Domain.QUEUE)) {
+            throw invalid("inspect is only for the resources queue and *");
+        }
+        return grant;
     }
 
     private static Collection<Permission> permissions(String action) {
@@ -85,11 +105,13 @@ public record Grant(String resource, Set<Permission> permissions) {
         return colon < 0 ? ALL : resource.substring(colon + 1);
     }
 
-    /** The names of its permissions, in a stable order. */
+    /** The names of its actions, in a stable order. */
     public List<String> actions() {
-        return Stream.of(Permission.values())
-                .filter(permissions::contains)
-                .map(Permission::text)
+        return Stream.concat(
+                        Stream.of(Permission.values())
+                                .filter(permissions::contains)
+                                .map(Permission::text),
+                        deniesDangerous ? Stream.of(DENY_DANGEROUS) : Stream.empty())
                 .toList();
     }
 

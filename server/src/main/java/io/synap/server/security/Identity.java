@@ -6,22 +6,29 @@ import io.synap.protocol.error.SynapException;
 /** Who a client is. Thread-safe. What it may do changes with its account, at once and for open connections too. */
 public interface Identity {
     /** A client that may do everything: one in the server's process, or any client of a server without authentication. */
-    Identity OPEN = new Identity() {
-        @Override
-        public String user() {
-            return "";
-        }
+    Identity OPEN = unrestricted();
 
-        @Override
-        public Rights rights() {
-            return Rights.ALL;
-        }
+    /** The server as its own client. It may do everything, and deletes its internal rooms and queues without {@code force}. */
+    Identity SERVER = unrestricted();
 
-        @Override
-        public boolean isValid() {
-            return true;
-        }
-    };
+    private static Identity unrestricted() {
+        return new Identity() {
+            @Override
+            public String user() {
+                return "";
+            }
+
+            @Override
+            public Rights rights() {
+                return Rights.ALL;
+            }
+
+            @Override
+            public boolean isValid() {
+                return true;
+            }
+        };
+    }
 
     /** The name of its user; empty if it is none. */
     String user();

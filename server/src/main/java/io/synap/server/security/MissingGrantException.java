@@ -17,6 +17,13 @@ public final class MissingGrantException extends SynapException {
         this.name = name;
     }
 
+    /** For a command that {@link Grant#deniesDangerous} excludes. */
+    public MissingGrantException(Domain domain, String command) {
+        super(ErrorCode.NO_PERMISSION, "missing permission: " + Grant.DENY_DANGEROUS + " denies " + command);
+        this.domain = domain;
+        this.name = "";
+    }
+
     public Domain domain() {
         return domain;
     }

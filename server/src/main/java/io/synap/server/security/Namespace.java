@@ -34,7 +34,7 @@ public record Namespace(
         return switch (permission) {
             case READ -> subscribeHook;
             case WRITE -> publishHook || publishers != Publishers.EVERYONE;
-            case CONFIGURE, ADMIN -> false;
+            case INSPECT, CONFIGURE, ADMIN -> false;
         };
     }
 }

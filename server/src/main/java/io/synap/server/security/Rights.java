@@ -1,5 +1,6 @@
 package io.synap.server.security;
 
+import io.synap.analysis.job.JobQueues;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -14,7 +15,6 @@ import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +43,8 @@ public final class Rights {
             .map(name -> (ProjectRooms.PREFIX + name).getBytes(StandardCharsets.UTF_8))
             .toArray(byte[][]::new);
 
+    private static final byte[] JOB_QUEUES = JobQueues.PREFIX.getBytes(StandardCharsets.UTF_8);
+
     private static final int DOMAINS = Domain.values().length;
     private static final int PERMISSIONS = Permission.values().length;
     private static final int NAME_SHOWN_MAX = 128;
@@ -63,13 +65,14 @@ public final class Rights {
     private final byte[] hiddenName;
     /** For each domain and permission, the patterns of names. */
     private final Glob[][] patterns = new Glob[DOMAINS * PERMISSIONS][];
-    /** Those of the patterns whose grants name the rooms of log analysis, or make an administrator. */
+    /** Those of the patterns whose grants name the rooms or queues of log analysis, or make an administrator. */
     private final Glob[][] logPatterns = new Glob[DOMAINS * PERMISSIONS][];
 
     /** For each domain and permission, whether every name is allowed. */
     private final boolean[] everything = new boolean[DOMAINS * PERMISSIONS];
 
     private final boolean unlimited;
+    private final boolean deniesDangerous;
 
     /** Null unless namespaces take names out of these rights. */
     private final @Nullable Guard guard;
@@ -107,17 +110,19 @@ public final class Rights {
         this.user = user;
         this.limit = limit;
         boolean all = true;
-        boolean administers = grants.stream()
-                .anyMatch(grant ->
-                        grant.permissions().contains(Permission.ADMIN) && appliesTo(grant, Domain.ADMIN, user));
+        deniesDangerous = grants.stream().anyMatch(Grant::deniesDangerous) || (limit != null && limit.deniesDangerous);
+        boolean administers = !deniesDangerous
+                && grants.stream()
+                        .anyMatch(grant ->
+                                grant.permissions().contains(Permission.ADMIN) && appliesTo(grant, Domain.ADMIN, user));
         for (Domain domain : Domain.values()) {
             for (Permission permission : Permission.values()) {
                 int index = index(domain, permission);
                 List<Glob> globs = new ArrayList<>();
                 List<Glob> logGlobs = new ArrayList<>();
+                boolean denied = deniesDangerous && domain == Domain.ADMIN && permission == Permission.ADMIN;
                 for (Grant grant : grants) {
-                    Set<Permission> permissions = grant.permissions();
-                    boolean holds = permissions.contains(permission) || permissions.contains(Permission.ADMIN);
+                    boolean holds = !denied && grant.permissions().stream().anyMatch(each -> each.includes(permission));
                     if (holds && appliesTo(grant, domain, user)) {
                         everything[index] |= grant.pattern().equals("*");
                         globs.add(new Glob(patternFor(grant, user).getBytes(StandardCharsets.UTF_8)));
@@ -127,7 +132,7 @@ public final class Rights {
                     }
                 }
                 everything[index] &= limit == null || limit.everything[index];
-                everything[index] &= domain != Domain.STREAM || hiddenRoom.isEmpty();
+                everything[index] &= !hasInternalNames(domain);
                 guards[index] = guard != null && guard.isFor(domain, permission) ? guard : null;
                 everything[index] &= guards[index] == null;
                 patterns[index] = globs.toArray(new Glob[0]);
@@ -151,7 +156,7 @@ public final class Rights {
 
     /**
      * These rights without a room that only administrators may use, and without earlier audit logs. The server acts on what the
-     * rooms of log analysis hold, so only a grant that names them changes them or shows their secrets.
+     * rooms and queues of log analysis hold, so only a grant that names them changes them or shows their secrets.
      */
     public Rights withoutRoom(String administrators) {
         String hidden = administrators.isEmpty() ? AUDIT_PREFIX : administrators;
@@ -212,6 +217,11 @@ public final class Rights {
         return unlimited;
     }
 
+    /** Whether dangerous commands are denied. Then the client is no administrator either. */
+    public boolean deniesDangerous() {
+        return deniesDangerous;
+    }
+
     /** Whether the permission holds for every name. */
     public boolean allowAll(Domain domain, Permission permission) {
         return everything[index(domain, permission)];
@@ -233,10 +243,9 @@ public final class Rights {
         if (everything[index]) {
             return true;
         }
-        if (domain == Domain.STREAM
-                && !hiddenRoom.isEmpty()
-                && (isHidden(name, length)
-                        || (needsNaming(permission, name, length) && !allowNamed(index, name, length)))) {
+        if (hasInternalNames(domain)
+                && ((domain == Domain.STREAM && isHidden(name, length))
+                        || (needsNaming(domain, permission, name, length) && !allowNamed(index, name, length)))) {
             return false;
         }
         Guard own = guards[index];
@@ -251,9 +260,17 @@ public final class Rights {
         return false;
     }
 
-    private static boolean needsNaming(Permission permission, long name, int length) {
+    /** Whether the domain has names that a wildcard of this client does not match. */
+    private boolean hasInternalNames(Domain domain) {
+        return (domain == Domain.STREAM || domain == Domain.QUEUE) && !hiddenRoom.isEmpty();
+    }
+
+    private static boolean needsNaming(Domain domain, Permission permission, long name, int length) {
         if (!startsWith(name, length, LOG_ROOMS)) {
             return false;
+        }
+        if (domain == Domain.QUEUE) {
+            return !startsWith(name, length, JOB_QUEUES);
         }
         for (byte[] room : SECRET_ROOMS) {
             if (Memory.same(name, length, room)) {
@@ -263,7 +280,14 @@ public final class Rights {
         return permission != Permission.READ;
     }
 
-    /** The limit must name the room too, or users could give their keys more than they have. */
+    /** @throws SynapException NO_PERMISSION unless the client is an administrator, or has a grant that names the internal queue */
+    public void requireNamedQueue(Permission permission, NativeRange name) {
+        if (!allowNamed(index(Domain.QUEUE, permission), name.address(), name.length())) {
+            throw refusal(false, Domain.QUEUE, permission, name.toArray());
+        }
+    }
+
+    /** The limit must name it too, or users could give their keys more than they have. */
     private boolean allowNamed(int index, long name, int length) {
         for (Glob pattern : logPatterns[index]) {
             if (pattern.matches(name, length)) {

@@ -22,6 +22,7 @@ public final class DeliveryBatch implements ValueSink {
     private int[] eventIndexes = new int[16];
 
     private boolean[] removed = new boolean[16];
+    private boolean[] redelivered = new boolean[16];
     private int count;
     private long nextMillis;
     private long nextSequence;
@@ -53,6 +54,7 @@ public final class DeliveryBatch implements ValueSink {
             counts = new int[countMax];
             eventIndexes = new int[countMax];
             removed = new boolean[countMax];
+            redelivered = new boolean[countMax];
         }
     }
 
@@ -71,6 +73,7 @@ public final class DeliveryBatch implements ValueSink {
         deadlines[count] = access.toWall(Delivery.deadline(delivery));
         counts[count] = Delivery.deliveries(delivery);
         removed[count] = Delivery.isGone(delivery);
+        redelivered[count] = Delivery.isRedelivered(delivery);
         long event = Delivery.event(delivery);
         eventIndexes[count] = event == 0 ? -1 : events.count();
         if (event != 0) {
@@ -117,6 +120,11 @@ public final class DeliveryBatch implements ValueSink {
     /** How often the event was delivered, including this delivery. */
     public int deliveryCount(int index) {
         return counts[index];
+    }
+
+    /** See {@link Delivery#isRedelivered}. */
+    public boolean isRedelivered(int index) {
+        return redelivered[index];
     }
 
     /** Whether the room has removed the event. */

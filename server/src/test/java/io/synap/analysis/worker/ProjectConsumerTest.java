@@ -68,15 +68,22 @@ class ProjectConsumerTest {
         server.close();
     }
 
+    private static void deleteRooms() {
+        rooms.rooms()
+                .list(ProjectRooms.PREFIX)
+                .toList()
+                .forEach(room -> rooms.rooms().forceDelete(room.room()));
+    }
+
     @BeforeEach
     void createAgain() {
-        rooms.delete();
+        deleteRooms();
         rooms.create(Duration.ZERO, 0);
     }
 
     @Test
     void projectThatIsCreatedAgainDropsWhatALateWorkerWritesMeanwhile() {
-        rooms.delete();
+        deleteRooms();
         for (String room : List.of(rooms.state(), rooms.records())) {
             rooms.rooms().getOrCreate(room, RoomSettings.unchanged().compactByKey(room.equals(rooms.state())));
             rooms.rooms().publish(room, NewEvent.of(new byte[1]).streamId("1-0"));

@@ -155,6 +155,9 @@ class PermissionMatrixTest {
         // An application can still sign a token with such a grant.
         String signed = lab.key(List.of(Grant.of("admin:mine*", List.of("*"))), 0);
         assertThat(code(signed, CommandScript.Call.of("user.list {}"))).isEqualTo("NO_PERMISSION");
+        assertThat(CommandCatalogue.ALL)
+                .filteredOn(spec -> spec.admits(lab.accounts.bearer(signed, "127.0.0.1")))
+                .allMatch(spec -> spec.isForEveryone() || spec.has(CommandFlag.NO_AUTH));
     }
 
     @Test

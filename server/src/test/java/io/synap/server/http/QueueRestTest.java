@@ -71,8 +71,8 @@ final class QueueRestTest {
             POST /api/v1/queues/jobs/messages {'payload':'hello','priority':9,'headers':{'a':'b','n':1}} -> 201 {'message_id':'1','duplicate':false}
             POST /api/v1/queues/jobs/messages {'payload':{'x':[1]},'dedup_id':'d','ordering_key':'k'} -> 201 {'message_id':'2','duplicate':false}
             POST /api/v1/queues/jobs/messages {'payload':{'x':[1]},'dedup_id':'d'}       -> 201 {'message_id':'2','duplicate':true}
-            POST /api/v1/queues/jobs/receive {'consumer':'c'}                            -> 200 {'messages':[{'message_id':'1','receipt':'1-1','payload':'hello','priority':9,'delivery_count':1,'retry_count':0,'max_deliveries':3,'max_retries':2,'published_ms':#,'lease_deadline_ms':#,'headers':{'a':'b','n':'1'}}]}
-            POST /api/v1/queues/jobs/receive {'max':10,'type':'base64'}                  -> 200 {'messages':[{'message_id':'2','receipt':'2-1','payload_base64':'eyJ4IjpbMV19','priority':4,'delivery_count':1,'retry_count':0,'max_deliveries':3,'max_retries':2,'published_ms':#,'lease_deadline_ms':#,'ordering_key':'k','headers':{}}]}
+            POST /api/v1/queues/jobs/receive {'consumer':'c'}                            -> 200 {'messages':[{'message_id':'1','receipt':'1-1','payload':'hello','priority':9,'delivery_count':1,'redelivered':false,'retry_count':0,'max_deliveries':3,'max_retries':2,'published_ms':#,'lease_deadline_ms':#,'headers':{'a':'b','n':'1'}}]}
+            POST /api/v1/queues/jobs/receive {'max':10,'type':'base64'}                  -> 200 {'messages':[{'message_id':'2','receipt':'2-1','payload_base64':'eyJ4IjpbMV19','priority':4,'delivery_count':1,'redelivered':false,'retry_count':0,'max_deliveries':3,'max_retries':2,'published_ms':#,'lease_deadline_ms':#,'ordering_key':'k','headers':{}}]}
             POST /api/v1/queues/jobs/receive {}                                          -> 200 {'messages':[]}
             POST /api/v1/queues/jobs/messages/1-1/ack                                    -> 200 {'success':true}
             POST /api/v1/queues/jobs/messages/1-1/ack                                    -> 404 MESSAGE_NOT_FOUND
@@ -92,8 +92,8 @@ final class QueueRestTest {
         ask("PUT /api/v1/queues/b", "{}");
         talk("""
             POST /api/v1/queues/b/messages {'messages':[{'payload':'x'},{'payload':[0,255]},{'payload_base64':'/w=='}]} -> 201 {'messages':[{'message_id':'1','duplicate':false},{'message_id':'2','duplicate':false},{'message_id':'3','duplicate':false}]}
-            POST /api/v1/queues/b/receive {'max':2,'type':'bytes'} -> 200 {'messages':[{'message_id':'1','receipt':'1-1','payload':[120],'priority':4,'delivery_count':1,'retry_count':0,'max_deliveries':4,'max_retries':3,'published_ms':#,'lease_deadline_ms':#,'headers':{}},{'message_id':'2','receipt':'2-1','payload':[0,255],'priority':4,'delivery_count':1,'retry_count':0,'max_deliveries':4,'max_retries':3,'published_ms':#,'lease_deadline_ms':#,'headers':{}}]}
-            POST /api/v1/queues/b/receive {} -> 200 {'messages':[{'message_id':'3','receipt':'3-1','payload_base64':'/w==','priority':4,'delivery_count':1,'retry_count':0,'max_deliveries':4,'max_retries':3,'published_ms':#,'lease_deadline_ms':#,'headers':{}}]}
+            POST /api/v1/queues/b/receive {'max':2,'type':'bytes'} -> 200 {'messages':[{'message_id':'1','receipt':'1-1','payload':[120],'priority':4,'delivery_count':1,'redelivered':false,'retry_count':0,'max_deliveries':4,'max_retries':3,'published_ms':#,'lease_deadline_ms':#,'headers':{}},{'message_id':'2','receipt':'2-1','payload':[0,255],'priority':4,'delivery_count':1,'redelivered':false,'retry_count':0,'max_deliveries':4,'max_retries':3,'published_ms':#,'lease_deadline_ms':#,'headers':{}}]}
+            POST /api/v1/queues/b/receive {} -> 200 {'messages':[{'message_id':'3','receipt':'3-1','payload_base64':'/w==','priority':4,'delivery_count':1,'redelivered':false,'retry_count':0,'max_deliveries':4,'max_retries':3,'published_ms':#,'lease_deadline_ms':#,'headers':{}}]}
             POST /api/v1/queues/b/ack {'receipts':['1-1','2-7','9-1']} -> 200 {'results':[{'receipt':'1-1','success':true},{'receipt':'2-7','success':false,'code':'LEASE_LOST','error':'the lease of this delivery has ended'},{'receipt':'9-1','success':false,'code':'MESSAGE_NOT_FOUND','error':'no such message'}],'done':1,'refused':2}
             POST /api/v1/queues/b/nack {'receipts':['2-1'],'delay_ms':60000} -> 200 {'results':[{'receipt':'2-1','success':true}],'done':1,'refused':0}
             POST /api/v1/queues/b/extend {'receipts':['3-1'],'lease_ms':9} -> 200 {'results':[{'receipt':'3-1','success':true}],'done':1,'refused':0}
@@ -183,16 +183,16 @@ final class QueueRestTest {
         talk("""
             POST /queue/q {'max_depth':2,'ack_deadline_secs':30,'default_max_retries':3,'default_priority':5,'prefetch_limit':10} -> 200 {'success':true,'queue':'q','created':true}
             POST /queue/q/publish {'payload':[104,105],'priority':7,'max_retries':1,'headers':{'a':'b'}} -> 200 {'message_id':'1','duplicate':false}
-            GET /queue/q/consume/c1 -> 200 {'message_id':'1','receipt':'1-1','payload':[104,105],'priority':7,'delivery_count':1,'retry_count':0,'max_deliveries':2,'max_retries':1,'published_ms':#,'lease_deadline_ms':#,'headers':{'a':'b'}}
+            GET /queue/q/consume/c1 -> 200 {'message_id':'1','receipt':'1-1','payload':[104,105],'priority':7,'delivery_count':1,'redelivered':false,'retry_count':0,'max_deliveries':2,'max_retries':1,'published_ms':#,'lease_deadline_ms':#,'headers':{'a':'b'}}
             GET /queue/q/consume/c1                               -> 200 {'message_id':null,'payload':null,'priority':null,'retry_count':null,'max_retries':null,'headers':null}
             POST /queue/q/nack {'message_id':'1','requeue':true}  -> 200 {'success':true}
-            GET /queue/q/consume/c1?type=text -> 200 {'message_id':'1','receipt':'1-2','payload':'hi','priority':7,'delivery_count':2,'retry_count':1,'max_deliveries':2,'max_retries':1,'published_ms':#,'lease_deadline_ms':#,'headers':{'a':'b'}}
+            GET /queue/q/consume/c1?type=text -> 200 {'message_id':'1','receipt':'1-2','payload':'hi','priority':7,'delivery_count':2,'redelivered':true,'retry_count':1,'max_deliveries':2,'max_retries':1,'published_ms':#,'lease_deadline_ms':#,'headers':{'a':'b'}}
             POST /queue/q/ack {'message_id':'1'}                  -> 200 {'success':true}
             POST /queue/q/ack {'message_id':'1'}                  -> 404 {'error':'no such message','code':'MESSAGE_NOT_FOUND'}
             POST /queue/q/publish {'payload':[1],'extra':1}       -> 200 {'message_id':'2','duplicate':false}
             POST /queue/q/publish {'payload':[1]}                 -> 200 {'message_id':'3','duplicate':false}
             POST /queue/q/publish {'payload':[1]}                 -> 507 {'error':'the queue is full','code':'QUEUE_FULL'}
-            GET /queue/q/consume/c1                               -> 200 {'message_id':'2','receipt':'2-1','payload':[1],'priority':5,'delivery_count':1,'retry_count':0,'max_deliveries':4,'max_retries':3,'published_ms':#,'lease_deadline_ms':#,'headers':{}}
+            GET /queue/q/consume/c1                               -> 200 {'message_id':'2','receipt':'2-1','payload':[1],'priority':5,'delivery_count':1,'redelivered':false,'retry_count':0,'max_deliveries':4,'max_retries':3,'published_ms':#,'lease_deadline_ms':#,'headers':{}}
             POST /queue/q/nack {'message_id':'2','requeue':false} -> 200 {'success':true}
             POST /queue/q/purge                                   -> 200 {'success':true,'purged':1}
             GET /queue/list                                       -> 200 {'queues':['q'],'cursor':null}
@@ -246,8 +246,8 @@ final class QueueRestTest {
                 .isEqualTo("{'message_id':'1','duplicate':false}");
         assertThat(command("queue.consume", "{'queue':'q','consumer_id':'c'}"))
                 .isEqualTo("{'message':{'id':'1','message_id':'1','receipt':'1-1','payload':[7],'priority':1,"
-                        + "'delivery_count':1,'retry_count':0,'max_deliveries':1,'max_retries':0,'published_ms':#,"
-                        + "'lease_deadline_ms':#,'headers':{}}}");
+                               + "'delivery_count':1,'redelivered':false,'retry_count':0,'max_deliveries':1,'max_retries':0,'published_ms':#,"
+                               + "'lease_deadline_ms':#,'headers':{}}}");
         assertThat(command("queue.consume", "{'queue':'q','consumer_id':'c'}")).isEqualTo("{'message':null}");
         assertThat(command("queue.nack", "{'queue':'q','message_id':'1','requeue':true}"))
                 .isEqualTo("{'success':true}");

@@ -281,7 +281,7 @@ final class StreamRestTest {
 
     private void settleDeliveries() {
         assertThat(server.ask("POST /api/v1/streams/g1/groups/g/receive", "{'consumer':'a','limit':2}"))
-                .contains("'receipt':'0-1','delivery_count':1,'lease_ends_at':")
+                .contains("'receipt':'0-1','delivery_count':1,'redelivered':false,'lease_ends_at':")
                 .contains("'event':'one'")
                 .contains("'receipt':'1-2'")
                 .doesNotContain("three");

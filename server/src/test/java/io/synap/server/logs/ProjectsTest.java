@@ -95,7 +95,7 @@ class ProjectsTest {
     void removalThatHasBrokenOffCanOnlyBeRepeated() {
         createWithLines("earlier");
         server.delete(project).ok();
-        rooms.rooms().delete(rooms.input());
+        rooms.rooms().forceDelete(rooms.input());
 
         assertThat(server.post(project + "/restore", "").text()).contains("partly removed");
         server.delete(project + "?hard=true").ok();

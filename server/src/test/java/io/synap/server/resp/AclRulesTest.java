@@ -27,6 +27,8 @@ final class AclRulesTest {
         ~a +@read resetkeys &b        | pubsub:b=read
         on                            | ''
         ~a &b +@all nocommands        | ''
+        &b +@all -@dangerous          | pubsub:b=read,write,configure *=-@dangerous
+        ~* &* -@dangerous +@all       | *=read,write,configure,admin
         """)
     void rulesBecomeGrants(String rules, String grants) {
         User user = applied(NEW, rules);
@@ -44,6 +46,7 @@ final class AclRulesTest {
                 "~a &b -@all +@read +@write +@admin",
                 "~a resetchannels +@all",
                 "&b -@all +@write",
+                "~* &* -@all +@read +@write -@dangerous",
             })
     void theRulesOfAUserGiveTheSameUser(String rules) {
         User user = applied(NEW, rules);
@@ -70,7 +73,8 @@ final class AclRulesTest {
                 "nopass",
                 "+get",
                 "+@string",
-                "-@dangerous",
+                "+@dangerous",
+                "~* +@all -@dangerous +@write",
                 "%X~a",
                 "%R",
                 "%~a",
@@ -94,6 +98,15 @@ final class AclRulesTest {
         User user = new User("ann", "", false, List.of(), List.of(logs), 0);
         assertThat(applied(user, rules).grants()).contains(logs);
         assertThat(applied(user, "reset").grants()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"admin", "admin:*", "*"})
+    void withoutTheCategoryAdminNoStoredGrantMakesAnAdministrator(String resource) {
+        User user = NEW.withRights(List.of(), List.of(Grant.of(resource, List.of("admin"))));
+
+        assertThat(applied(user, "~a +@read -@admin").grants())
+                .noneMatch(grant -> grant.actions().contains("admin"));
     }
 
     private static User applied(User user, String words) {

@@ -53,7 +53,7 @@ final class PermissionList {
     static List<Map<String, Object>> describe(List<Grant> grants) {
         List<Map<String, Object>> described = new ArrayList<>();
         for (Grant grant : grants) {
-            boolean isAll = grant.permissions().size() == Permission.values().length;
+            boolean isAll = grant.equals(Grant.of(grant.resource(), List.of("*")));
             for (String action : isAll ? List.of(ALL) : grant.actions()) {
                 Map<String, Object> permission = new LinkedHashMap<>();
                 permission.put("resource", grant.resource());

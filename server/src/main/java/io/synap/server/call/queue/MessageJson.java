@@ -59,6 +59,7 @@ final class MessageJson {
         payload(out, messages, index, form);
         out.name("priority").number(Message.priority(message));
         out.name("delivery_count").number(deliveries);
+        out.name("redelivered").flag(Message.isRedelivered(message));
         out.name("retry_count").number(Math.max(0, deliveries - 1));
         out.name("max_deliveries").number(maxDeliveries);
         out.name("max_retries").number(maxDeliveries - 1L);

@@ -12,6 +12,7 @@ import io.synap.server.call.ListPage;
 import io.synap.server.node.Access;
 import io.synap.server.queue.QueueCursor;
 import io.synap.server.queue.QueueReport;
+import io.synap.server.queue.ServerQueues;
 import io.synap.server.value.Fields;
 import io.synap.server.value.NativeText;
 import io.synap.server.value.Utf8;
@@ -91,10 +92,16 @@ public final class QueueCalls {
         ValueJson.named(out, field, name.address(), name.length());
     }
 
+    static void markInternal(ValueOutput out, NativeRange queue) {
+        if (ServerQueues.isInternal(queue.toArray())) {
+            out.name("internal").flag(true);
+        }
+    }
+
     private void delete(CommandCall call) {
         store.readQueue(call);
         store.ensureRoom(0);
-        Outcome outcome = store.commands().delete(store.queue);
+        Outcome outcome = store.commands().delete(store.queue, call.isForced());
         boolean deleted = !QueueStore.isAbsent(outcome.rejection(), call);
         long messages = deleted ? QueueStore.checked(outcome).number() : 0;
         ValueOutput out = call.out().beginObject().name("success").flag(deleted);
@@ -149,6 +156,9 @@ public final class QueueCalls {
         QueueReport report = store.report();
         Map<String, Object> all = new LinkedHashMap<>(report.figures(store.now()));
         all.put("settings", report.settings());
+        if (ServerQueues.isInternal(store.queue.toArray())) {
+            all.put("internal", true);
+        }
         call.out().any(all);
     }
 
@@ -158,6 +168,7 @@ public final class QueueCalls {
         QueueReport report = store.report();
         ValueOutput out = call.out().beginObject();
         writeName(out, "name", store.queue);
+        markInternal(out, store.queue);
         out.name("settings").any(report.settings());
         out.name("stats").any(report.figures(store.now())).endObject();
     }
@@ -181,7 +192,17 @@ public final class QueueCalls {
     }
 
     private void writeNames(CommandCall call, List<byte[]> names, @Nullable String cursor) {
-        ValueOutput out = call.out().beginObject().name("queues").beginArray();
+        ValueOutput out = call.out().beginObject();
+        writeArray(out.name("queues"), names);
+        List<byte[]> internal = names.stream().filter(ServerQueues::isInternal).toList();
+        if (!internal.isEmpty()) {
+            writeArray(out.name("internal"), internal);
+        }
+        out.name("cursor").any(cursor).endObject();
+    }
+
+    private void writeArray(ValueOutput out, List<byte[]> names) {
+        out.beginArray();
         for (byte[] name : names) {
             text.set(name);
             if (Utf8.isValid(text.address(), text.length())) {
@@ -192,7 +213,7 @@ public final class QueueCalls {
                 out.endObject();
             }
         }
-        out.endArray().name("cursor").any(cursor).endObject();
+        out.endArray();
     }
 
     /** Lists queues with their statistics. */

@@ -78,6 +78,7 @@ final class QueueList implements Slice {
         Map<String, Object> statistics = report.figures(now);
         out.beginObject();
         QueueCalls.writeName(out, "name", queue);
+        QueueCalls.markInternal(out, queue);
         for (String name : STATISTICS) {
             out.name(name).any(statistics.get(name));
         }

@@ -54,6 +54,7 @@ final class QueueStore {
         if (queue.length() > EncodedOperation.KEY_BYTES_MAX) {
             throw new SynapException(ErrorCode.KEY_TOO_LARGE);
         }
+        call.allowed().requireQueue(commands.access(), queue);
         call.about(queue);
     }
 

@@ -80,6 +80,7 @@ final class DeliveryCalls {
         for (int i = 0; i < batch.count(); i++) {
             out.beginObject().name("receipt").text(receipt(batch.offset(i), batch.number(i)));
             out.name("delivery_count").number(batch.deliveryCount(i));
+            out.name("redelivered").flag(batch.isRedelivered(i));
             out.name("lease_ends_at").any(batch.deadline(i) == 0 ? null : batch.deadline(i));
             store.rooms.json().members(out, label, batch.events(), batch.event(i), Data.NATURAL);
             out.endObject();

@@ -28,7 +28,8 @@ record RoomFacts(
         long consumed,
         long created,
         @Nullable Long oldest,
-        Room.Config config) {
+        Room.Config config,
+        boolean internal) {
 
     /** Copies the state while the shard is locked. */
     static RoomFacts of(Room room, Access access) {
@@ -44,7 +45,8 @@ record RoomFacts(
                 consumed(room.groups()),
                 access.toWall(room.created()),
                 first == 0 ? null : access.toWall(Event.time(first)),
-                room.config());
+                room.config(),
+                access.isInternalRoom(room.name()));
     }
 
     private static long consumed(@Nullable RoomGroups groups) {
@@ -81,6 +83,9 @@ record RoomFacts(
                 .name("oldest_event_at")
                 .any(oldest);
         RoomSettings.write(out, config);
+        if (internal) {
+            out.name("internal").flag(true);
+        }
         out.endObject();
     }
 

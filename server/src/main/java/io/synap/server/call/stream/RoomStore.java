@@ -16,6 +16,7 @@ import io.synap.server.call.Door;
 import io.synap.server.call.ListPage;
 import io.synap.server.call.LogFull;
 import io.synap.server.node.Access;
+import io.synap.server.node.ServerRooms;
 import io.synap.server.stream.EventBatch;
 import io.synap.server.stream.StreamCommands;
 import io.synap.server.stream.StreamLimits;
@@ -145,8 +146,12 @@ final class RoomStore {
     }
 
     /** Deletes the room and the exclusive groups that read it. */
-    void delete() {
+    void delete(boolean force) {
         Bytes name = Bytes.of(room);
+        access().ensureWritable(name);
+        if (!force && access().isInternalRoom(name.toArray())) {
+            throw ServerRooms.needsForce("room");
+        }
         room(TopicCommands.bytesMax(topics.roomReaderCount(name)));
         if (!topics.deleteRoom(name)) {
             throw new SynapException(ErrorCode.ROOM_NOT_FOUND);

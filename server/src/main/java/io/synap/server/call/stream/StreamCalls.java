@@ -10,6 +10,8 @@ import io.synap.server.call.stream.EventJson.Data;
 import io.synap.server.stream.RoomAudience;
 import io.synap.server.value.Parameters;
 import io.synap.server.value.ValueOutput;
+import java.util.ArrayList;
+import java.util.List;
 
 /** The commands {@code stream.*} of the published Synap protocol. Confined to one event loop. */
 final class StreamCalls {
@@ -98,25 +100,45 @@ final class StreamCalls {
             StreamFamily.ROOMS.all(call, store.access(), names -> {
                 ValueOutput out = call.out().beginObject().name("rooms").beginArray();
                 names.forEach(name -> out.text(RoomLabel.text(name.toArray())));
-                out.endArray().name("count").number(names.size()).endObject();
+                endList(
+                        out,
+                        names.size(),
+                        names.stream()
+                                .map(Bytes::toArray)
+                                .filter(store.access()::isInternalRoom)
+                                .map(RoomLabel::text)
+                                .toList());
             });
             return;
         }
         call.out().beginObject().name("rooms").beginArray();
+        List<String> internal = new ArrayList<>();
         call.defer(new RoomList(
                 store.access(),
                 call.allowed(),
                 "",
                 null,
                 RoomList.ALL,
-                (out, room) -> out.text(room.label().name()),
-                (out, count, cursor) ->
-                        out.endArray().name("count").number(count).endObject()));
+                (out, room) -> {
+                    out.text(room.label().name());
+                    if (room.internal()) {
+                        internal.add(room.label().name());
+                    }
+                },
+                (out, count, cursor) -> endList(out, count, internal)));
+    }
+
+    private static void endList(ValueOutput out, int count, List<String> internal) {
+        out.endArray();
+        if (!internal.isEmpty()) {
+            out.name("internal").any(internal);
+        }
+        out.name("count").number(count).endObject();
     }
 
     private void delete(CommandCall call) {
         store.room(call);
-        store.delete();
+        store.delete(call.isForced());
         call.out()
                 .beginObject()
                 .name("success")
