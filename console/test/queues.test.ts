@@ -89,6 +89,24 @@ test('a queue is configured, paused, purged and deleted, also with a name that n
   await expect(stats('..')).rejects.toThrow('no such queue');
 });
 
+test('internal queues and rooms are marked, and deleting one needs force', async ({ page }) => {
+  const name = '{logs}:marked';
+  await api.queues.create(name);
+  await api.rooms.create(name);
+  for (const [list, action, done] of [
+    ['queues?filter', `Delete queue ${name}`, 'The queue is deleted.'],
+    ['rooms?prefix', `Delete the room ${name}`, `Deleted the room ${name}.`],
+  ] as const) {
+    await page.goto(`/#/${list}=${encodeURIComponent(name)}`);
+    await shows(page.getByRole('main'), `internal ${name}`);
+    await page.getByRole('link', { name }).click();
+    await button(page, action).click();
+    await page.getByLabel('Force').check();
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+    await shows(page.getByRole('main'), done);
+  }
+});
+
 test('a long queue with a name that is not text is read in pages', async ({ page }) => {
   const queue = '/api/v1/queues/scans%FF';
   await api.http('PUT', queue, { body: {} });

@@ -28,6 +28,8 @@ class GroupDelivery(Event):
     group: str
     receipt: str
     delivery_count: int
+    redelivered: bool = False
+    """Whether it was delivered before, also if that delivery was released."""
 
     @property
     def _source(self) -> Fields:

@@ -38,7 +38,11 @@ class Groups(Leases[GroupDelivery]):
         answer = self._call("stream.receive", room=room, group=group, consumer=consumer, limit=limit, **times)
         return [
             GroupDelivery(
-                **event_fields(each), group=group, receipt=each["receipt"], delivery_count=each["delivery_count"]
+                **event_fields(each),
+                group=group,
+                receipt=each["receipt"],
+                delivery_count=each["delivery_count"],
+                redelivered=each.get("redelivered", each["delivery_count"] > 1),
             )
             for each in answer["data"]
         ]

@@ -27,6 +27,8 @@ class Delivery:
     priority: int
     delivery_count: int
     ordering_key: str | None
+    redelivered: bool = False
+    """Whether it was delivered before, also if that ended with a release or a lost connection."""
 
     @property
     def text(self) -> str:
@@ -50,8 +52,9 @@ class Queues(Leases[Delivery]):
         """Creates a queue and returns True, or changes its settings. They have the server's names: `lease_ms=5000`."""
         return bool(self._call("queue.create", queue=queue, **settings)["created"])
 
-    def delete(self, queue: str) -> None:
-        self._call("queue.delete", queue=queue)
+    def delete(self, queue: str, *, force: bool = False) -> None:
+        """An internal queue of the server needs `force`."""
+        self._call("queue.delete", queue=queue, force=force or None)
 
     def stats(self, queue: str) -> Fields:
         return dict(self._call("queue.stats", queue=queue))
@@ -107,6 +110,7 @@ class Queues(Leases[Delivery]):
                 each["priority"],
                 each["delivery_count"],
                 each.get("ordering_key"),
+                each.get("redelivered", each["delivery_count"] > 1),
             )
             for each in answer["messages"]
         ]

@@ -33,8 +33,9 @@ class Rooms:
         """Creates a room and returns True, or changes its settings: `retention={"count": 1000}`."""
         return bool(self._call("stream.get_or_create", room=room, **settings)["created"])
 
-    def delete(self, room: str) -> None:
-        self._call("stream.delete", room=room)
+    def delete(self, room: str, *, force: bool = False) -> None:
+        """An internal room of the server needs `force`."""
+        self._call("stream.delete", room=room, force=force or None)
 
     def info(self, room: str) -> Fields:
         return dict(self._call("stream.info", room=room))

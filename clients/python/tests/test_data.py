@@ -93,6 +93,14 @@ class KeyTest(ClientTest):
 
 
 class MessageTest(ClientTest):
+    def test_internal_queue_and_room_need_force(self) -> None:
+        name = "{logs}:" + self.name
+        for family in (self.client.queues, self.client.rooms):
+            family.create(name)
+            with self.assertRaisesRegex(Exception, "needs force"):
+                family.delete(name)
+            family.delete(name, force=True)
+
     def test_message_is_returned_rejected_and_redriven(self) -> None:
         queues, name = self.client.queues, self.name
         self.assertTrue(queues.create(name, max_deliveries=5))
@@ -107,7 +115,7 @@ class MessageTest(ClientTest):
         queues.nack(second, delay=0)
         queues.reject(third, error="no")
         [again] = queues.receive(name, wait=10)
-        self.assertEqual((again.payload, again.delivery_count), (b"\xff", 2))
+        self.assertEqual((again.payload, again.delivery_count, again.redelivered), (b"\xff", 2, True))
         with self.fails(RejectedError, "LEASE_LOST"):
             queues.extend(second, 5)
         self.assertEqual([letter["error"] for letter in queues.dead_letters(name)], ["no"])

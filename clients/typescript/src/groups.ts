@@ -26,6 +26,8 @@ export interface GroupDelivery<T = unknown> extends RoomEvent<T> {
   receipt: string;
   /** 1 for the first delivery. */
   deliveryCount: number;
+  /** Whether it was delivered before, also if that delivery was released. */
+  redelivered: boolean;
 }
 
 /** A receive cannot be cancelled, so closing a worker can take this long. */

@@ -13,6 +13,8 @@ export class Delivery {
   readonly priority: number;
   /** 1 for the first delivery. */
   readonly deliveryCount: number;
+  /** Whether it was delivered before, also if that ended with a release or a lost connection. */
+  readonly redelivered: boolean;
   readonly maxDeliveries: number;
   readonly publishedMs: number;
   readonly headers: Record<string, string>;
@@ -24,6 +26,7 @@ export class Delivery {
     this.receipt = fields.receipt as string;
     this.priority = fields.priority as number;
     this.deliveryCount = fields.delivery_count as number;
+    this.redelivered = fields.redelivered === true || this.deliveryCount > 1;
     this.maxDeliveries = fields.max_deliveries as number;
     this.publishedMs = fields.published_ms as number;
     this.headers = fields.headers as Record<string, string>;

@@ -99,8 +99,9 @@ export class Queues {
       .created;
   }
 
-  async delete(queue: string, call?: CommandOptions): Promise<void> {
-    await this.#synap.command('queue.delete', { queue }, call);
+  /** An internal queue of the server needs `force`. */
+  async delete(queue: string, call?: CommandOptions & { force?: boolean }): Promise<void> {
+    await this.#synap.command('queue.delete', { queue, force: call?.force }, call);
   }
 
   async stats(queue: string, call?: CommandOptions): Promise<QueueStats> {

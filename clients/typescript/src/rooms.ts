@@ -51,8 +51,9 @@ export class Rooms {
     return (await this.#synap.command<{ created: boolean }>('stream.get_or_create', args, call)).created;
   }
 
-  async delete(room: string, call?: CommandOptions): Promise<void> {
-    await this.#synap.command('stream.delete', { room }, call);
+  /** An internal room of the server needs `force`. */
+  async delete(room: string, call?: CommandOptions & { force?: boolean }): Promise<void> {
+    await this.#synap.command('stream.delete', { room, force: call?.force }, call);
   }
 
   async publish<T>(room: string, event: NewEvent<T>, call?: CommandOptions): Promise<EventId> {

@@ -68,6 +68,11 @@ describe.each(['websocket', 'http'] as const)('over %s', (transport) => {
     expect(await all(queues.deadLetters(queue))).toMatchObject([{ id: '2', reason: 'rejected', error: 'unreadable' }]);
     await queues.redrive(queue, { ids: ['2'] });
     expect(await queues.stats(queue)).toMatchObject({ ready: 2, inFlight: 0, deadLetters: 0 });
+    expect(first!.redelivered).toBe(false);
+    expect(await queues.receive(queue)).toMatchObject([{ deliveryCount: 1, redelivered: true }]);
+    await queues.create(`{logs}:${queue}`);
+    expect((await failure(queues.delete(`{logs}:${queue}`))).code).toBe('INVALID_ARGUMENT');
+    await queues.delete(`{logs}:${queue}`, { force: true });
     await queues.delete(queue);
   });
 

@@ -27,6 +27,7 @@
   let list = $state<{ refresh(): Promise<void> }>();
   let held = $state.raw<Delivery>();
   let scope = $state('ready');
+  let force = $state(false);
 
   async function load(signal: AbortSignal): Promise<Stats> {
     const now = await ask<Stats>(queue, 'stats', {}, signal);
@@ -60,7 +61,7 @@
   }
 
   async function remove() {
-    await ask(queue, 'delete');
+    await ask(queue, 'delete', force ? { force } : {});
     hold(undefined);
     route.go(link('queues'));
     return 'The queue is deleted.';
@@ -102,10 +103,19 @@
       <Field name="scope" label="Delete for good" options={SCOPES} bind:value={scope} />
       <p>This deletes {plural(stats.depth + (scope === 'all' ? stats.dead_letters : -stats.in_flight), 'message')}.</p>
     </Action>
-    <Action danger label="Delete queue" title="Delete queue {queue}" run={remove}>
+    <Action danger label="Delete queue" title="Delete queue {queue}" run={remove} onopen={() => (force = false)}>
       <p>
         This deletes the queue with {plural(stats.depth, 'message')} and {plural(stats.dead_letters, 'dead letter')}.
       </p>
+      {#if stats.internal}
+        <Field
+          name="force"
+          type="checkbox"
+          label="Force: the server keeps its own data here"
+          required
+          bind:value={force}
+        />
+      {/if}
     </Action>
   {/if}
 </Heading>

@@ -42,7 +42,8 @@
   ];
 </script>
 
-{#snippet named({ name, paused }: Row)}
+{#snippet named({ name, paused, internal }: Row)}
+  {#if internal}<span class="badge">internal</span>{/if}
   {#if paused}<span class="badge warn">paused</span>{/if}
   <a href={link('queues', { name })}>{name || '(empty)'}</a>
 {/snippet}

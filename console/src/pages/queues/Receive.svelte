@@ -80,7 +80,10 @@
     <Content
       message={delivery}
       facts={[
-        { name: 'Delivery', value: `${delivery_count} of ${max_deliveries}` },
+        {
+          name: 'Delivery',
+          value: `${delivery_count} of ${max_deliveries}${delivery.redelivered ? ', redelivered' : ''}`,
+        },
         { name: 'Lease ends', value: time(lease_deadline_ms) },
       ]}
     />

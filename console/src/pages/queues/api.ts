@@ -12,6 +12,7 @@ export interface Counts {
   oldest_ready_age_ms: number;
   published: number;
   acked: number;
+  internal?: boolean;
 }
 
 export type Listed = Counts & { name: string; paused: boolean };
@@ -54,6 +55,7 @@ export interface Stored extends Message {
 
 export interface Delivery extends Message {
   receipt: string;
+  redelivered: boolean;
   max_deliveries: number;
   lease_deadline_ms: number;
 }

@@ -1,6 +1,6 @@
 <script lang="ts">
   import { route } from '$lib/route.svelte';
-  import { Action } from '$ui';
+  import { Action, Field } from '$ui';
   import { ask } from './api';
 
   interface Props {
@@ -12,17 +12,22 @@
     args: Record<string, string>;
     /** The view to show afterwards. */
     then: string;
+    internal?: boolean;
   }
-  let { what, along, command, args, then }: Props = $props();
+  let { what, along, command, args, then, internal = false }: Props = $props();
+  let force = $state(false);
 
   async function run() {
     const done = `Deleted ${what}.`;
-    await ask(command, args);
+    await ask(command, force ? { ...args, force } : args);
     route.go(then);
     return done;
   }
 </script>
 
-<Action label="Delete" title="Delete {what}" danger {run}>
+<Action label="Delete" title="Delete {what}" danger {run} onopen={() => (force = false)}>
   <p>Delete {what} with {along}? This cannot be undone.</p>
+  {#if internal}
+    <Field name="force" type="checkbox" label="Force: the server keeps its own data here" required bind:value={force} />
+  {/if}
 </Action>

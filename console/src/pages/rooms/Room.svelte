@@ -45,6 +45,7 @@
       what="the room {room}"
       along="its events and groups"
       command="stream.delete"
+      internal={info.value.internal}
       args={{ room }}
       then={link('rooms')}
     />

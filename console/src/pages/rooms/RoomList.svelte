@@ -9,7 +9,7 @@
 
   const rooms = pacedPoll((signal) => list<Room>('stream.rooms', { prefix }, signal));
   const columns: Column<Room>[] = [
-    { title: 'Room', text: ({ room }) => room, href: ({ room }) => roomLink(room), sort: ({ room }) => room },
+    { title: 'Room', text: ({ room }) => room, cell: named, sort: ({ room }) => room },
     figure('Events', 8, ({ length }) => length),
     figure('Size', 7, (room) => room.bytes, bytes),
     {
@@ -21,6 +21,11 @@
     { title: 'Keeps', text: keeps, width: 13 },
   ];
 </script>
+
+{#snippet named({ room, internal }: Room)}
+  {#if internal}<span class="badge">internal</span>{/if}
+  <a href={roomLink(room)}>{room}</a>
+{/snippet}
 
 <Problem error={rooms.error} />
 <Table

@@ -11,6 +11,7 @@ export interface Retained {
 
 export interface Room extends Retained {
   room: string;
+  internal?: boolean;
   epoch: number;
   length: number;
   bytes: number;
