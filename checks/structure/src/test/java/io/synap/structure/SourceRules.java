@@ -100,6 +100,9 @@ final class SourceRules extends TreeScanner<Void, Void> {
         if (advice != null && creation.getArguments().isEmpty()) {
             report("banned-call", creation, "new " + type + "(): " + advice);
         }
+        if (type.equals("SynapException") && creation.getArguments().toString().equals("ErrorCode.INVALID_ARGUMENT")) {
+            report("banned-call", creation, "INVALID_ARGUMENT without a message: name the argument and its rule");
+        }
         return super.visitNewClass(creation, null);
     }
 

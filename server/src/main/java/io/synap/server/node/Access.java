@@ -156,6 +156,8 @@ public final class Access extends ShardHolder {
         byte type = EncodedOperation.type(operation);
         if (writeTo(index, stamped, sink).applied()) {
             hasChanged |= type != OperationType.QUEUE_CONFIGURE && type != OperationType.ROOM_CONFIGURE;
+        } else if (outcome.rejection() == ErrorCode.INVALID_ARGUMENT) {
+            session.ensureNotReused(stamped, this);
         }
         return outcome;
     }

@@ -64,7 +64,7 @@ final class SessionWrites {
         try {
             admission.admit(operation, access);
         } catch (SynapException full) {
-            if (!isRepeat(stamped, access)) {
+            if (standing(stamped, access) != Standing.DONE) {
                 throw full;
             }
         }
@@ -83,21 +83,28 @@ final class SessionWrites {
         try {
             admission.admit(operations, onlyIfAllAbsent, access);
         } catch (SynapException full) {
-            if (operations.count() == 0 || !isRepeat(stamped.operation(0), access)) {
+            if (operations.count() == 0 || standing(stamped.operation(0), access) != Standing.DONE) {
                 throw full;
             }
         }
     }
 
-    /** Whether an operation was executed before. Locks its shard. */
-    private boolean isRepeat(long operation, Access access) {
+    /** @throws SynapException if the operation's number belongs to another command, which an outcome has no message for */
+    void ensureNotReused(long operation, Access access) {
+        if (standing(operation, access) == Standing.ANOTHER) {
+            throw refusal(Standing.ANOTHER, operation);
+        }
+    }
+
+    /** Locks the operation's shard. */
+    private Standing standing(long operation, Access access) {
         if (!EncodedOperation.has(operation, OperationFlags.IN_SESSION)) {
-            return false;
+            return Standing.NEW;
         }
         Shard shard = node.shardOf(operation);
         access.acquire(shard);
         try {
-            return shard.sessions().standing(operation) == Standing.DONE;
+            return shard.sessions().standing(operation);
         } finally {
             shard.unlock();
         }

@@ -1,8 +1,6 @@
 package io.synap.server.stream;
 
 import io.synap.engine.family.Outcome;
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.GroupCodec;
@@ -36,9 +34,8 @@ public final class DeadLetterCommands {
      * @param perSecond maximum rate; 0 for no maximum
      */
     public Outcome redrive(NativeRange room, NativeRange group, Selection selection, long itemsMax, int perSecond) {
-        if (itemsMax < 0 || perSecond < 0) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT);
-        }
+        StreamLimits.checkNotNegative("the limit", itemsMax);
+        StreamLimits.checkNotNegative("the rate per second", (long) perSecond);
         return execute(
                 new GroupOperation.Redrive(Bytes.of(room), GroupCommands.name(group), selection, itemsMax, perSecond));
     }

@@ -6,7 +6,6 @@ import io.synap.engine.family.ValueSink;
 import io.synap.engine.retry.ErrorText;
 import io.synap.engine.stream.Group;
 import io.synap.engine.stream.Room;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
@@ -86,7 +85,7 @@ public final class DeliveryCommands {
             boolean noAck,
             long leaseMillis,
             ValueSink sink) {
-        checkDuration(leaseMillis);
+        GroupCommands.checkDuration("the lease", leaseMillis);
         admit(room, group, consumer);
         begin(OperationType.SHARED_READ, room, group);
         GroupCommands.checkName(consumer);
@@ -182,7 +181,7 @@ public final class DeliveryCommands {
     /** Starts to return events to the group: name them, then call {@link #settle}. {@link Retry.Never} rejects them. */
     public DeliveryCommands beginNack(NativeRange room, NativeRange group, Retry retry, NativeRange error) {
         if (retry instanceof Retry.After after) {
-            checkDuration(after.delayMillis());
+            GroupCommands.checkDuration("the delay", after.delayMillis());
         }
         begin(OperationType.SHARED_NACK, room, group);
         GroupCodec.writeRetry(writer, retry);
@@ -196,7 +195,7 @@ public final class DeliveryCommands {
      * @param leaseMillis the lease from the present time on; 0 for the group's
      */
     public DeliveryCommands beginExtend(NativeRange room, NativeRange group, long leaseMillis) {
-        checkDuration(leaseMillis);
+        GroupCommands.checkDuration("the lease", leaseMillis);
         begin(OperationType.SHARED_EXTEND, room, group);
         writer.putLong(leaseMillis);
         return this;
@@ -246,12 +245,6 @@ public final class DeliveryCommands {
 
     private int bounded(int count) {
         return Math.max(1, Math.min(count, limits.countMax()));
-    }
-
-    private static void checkDuration(long millis) {
-        if (!GroupCommands.isDuration(millis)) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT);
-        }
     }
 
     private Outcome execute(GroupOperation operation, ValueSink sink) {

@@ -105,20 +105,20 @@ public final class GroupCommands {
     }
 
     private void check(Config config) {
-        boolean valid = isDuration(config.leaseMillis())
-                && config.deliveriesMax() >= 0
-                && isDuration(config.backoffMinMillis())
-                && isDuration(config.backoffMaxMillis())
-                && config.deadLettersMax() >= 0
-                && config.pendingMax() > 0
-                && config.pendingMax() <= limits.pendingMax();
-        if (!valid) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT);
-        }
+        checkDuration("the lease", config.leaseMillis());
+        checkDuration("the minimum backoff", config.backoffMinMillis());
+        checkDuration("the maximum backoff", config.backoffMaxMillis());
+        StreamLimits.checkNotNegative("the maximum of deliveries", (long) config.deliveriesMax());
+        StreamLimits.checkNotNegative("the maximum of dead letters", (long) config.deadLettersMax());
+        StreamLimits.checkRange("the maximum of pending events", config.pendingMax(), 1, limits.pendingMax());
     }
 
-    static boolean isDuration(long millis) {
-        return millis >= 0 && millis <= Config.MILLIS_MAX;
+    static void checkDuration(String argument, long millis) {
+        if (millis < 0 || millis > Config.MILLIS_MAX) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    argument + " must be from 0 to " + Config.MILLIS_MAX + " ms, not " + millis);
+        }
     }
 
     /** Sets the position from which a group continues to read; rejected with OFFSET_OUT_OF_RANGE. */
@@ -201,7 +201,9 @@ public final class GroupCommands {
 
     static void checkName(NativeRange name) {
         if (name.length() > NAME_BYTES_MAX) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT);
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "the name of a group or consumer has at most " + NAME_BYTES_MAX + " bytes");
         }
     }
 

@@ -85,11 +85,9 @@ public final class StreamCommands {
         if (mode != Mode.UPDATE) {
             StreamLimits.checkName(room.length());
         }
-        if (isNegative(settings.eventsMax())
-                || isNegative(settings.bytesMax())
-                || isNegative(settings.ageMillisMax())) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT);
-        }
+        StreamLimits.checkNotNegative("the maximum of events", settings.eventsMax());
+        StreamLimits.checkNotNegative("the maximum of bytes", settings.bytesMax());
+        StreamLimits.checkNotNegative("the maximum age", settings.ageMillisMax());
         Bytes name = Bytes.of(room);
         Settings defaults = mode == Mode.UPDATE ? null : access.defaultsOf(room);
         if (defaults == null) {
@@ -114,10 +112,6 @@ public final class StreamCommands {
 
     private static @Nullable Long either(@Nullable Long given, @Nullable Long otherwise) {
         return given == null ? otherwise : given;
-    }
-
-    private static boolean isNegative(@Nullable Long number) {
-        return number != null && number < 0;
     }
 
     /** Deletes a room with its events; rejected with ROOM_NOT_FOUND. */
@@ -168,9 +162,7 @@ public final class StreamCommands {
         } else {
             endEvent();
         }
-        if (++events > BATCH_MAX) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT);
-        }
+        StreamLimits.checkRange("the number of events", ++events, 1, BATCH_MAX);
         writer.putByte(kind.code());
         if (kind != EventId.Kind.AUTOMATIC) {
             writer.putLong(millis);
@@ -237,7 +229,7 @@ public final class StreamCommands {
     /** Returns the encoded append without executing it. It is valid until the next command. */
     public long endAppend() {
         if (events == 0) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT);
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "there are no events");
         }
         endEvent();
         writer.patchInt(eventsMark, events);
@@ -251,9 +243,10 @@ public final class StreamCommands {
     }
 
     private Trim checked(Trim trim) {
-        if (trim.by() == Trim.By.NOTHING || trim.limit() < 0) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT);
+        if (trim.by() == Trim.By.NOTHING) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "a trim needs a threshold");
         }
+        StreamLimits.checkRange("the limit of a trim", trim.limit(), 0, Long.MAX_VALUE);
         return trim.by() == Trim.By.TIME
                 ? new Trim(Trim.By.TIME, trim.approximate(), access.ofWall(trim.bound()), trim.number(), trim.limit())
                 : trim;
@@ -266,9 +259,7 @@ public final class StreamCommands {
      * @param ids from 1 to {@link #BATCH_MAX} explicit ids
      */
     public Outcome remove(NativeRange room, List<EventId> ids) {
-        if (ids.isEmpty() || ids.size() > BATCH_MAX) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT);
-        }
+        StreamLimits.checkRange("the number of ids", ids.size(), 1, BATCH_MAX);
         ensureWritable(room);
         return execute(new StreamOperation.Remove(Bytes.of(room), ids));
     }

@@ -6,6 +6,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.limit.HeapLimit;
 import io.synap.server.limit.Limit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits of rooms.
@@ -50,6 +51,21 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
         if (rooms >= roomsMax) {
             throw Limit.ROOMS.refuses(
                     new SynapException(ErrorCode.LIMIT_REACHED, "there are " + rooms + " rooms (limits.rooms_max)"));
+        }
+    }
+
+    /** @throws SynapException INVALID_ARGUMENT, which names the argument and its range */
+    static void checkRange(String argument, long value, long min, long max) {
+        if (value < min || value > max) {
+            String range = max == Long.MAX_VALUE ? "at least " + min : "from " + min + " to " + max;
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, argument + " must be " + range + ", not " + value);
+        }
+    }
+
+    /** As {@link #checkRange}; null is an absent argument. */
+    static void checkNotNegative(String argument, @Nullable Long value) {
+        if (value != null) {
+            checkRange(argument, value, 0, Long.MAX_VALUE);
         }
     }
 }

@@ -14,6 +14,8 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.OperationWriter;
 import io.synap.protocol.operation.SessionId;
 import io.synap.protocol.operation.SessionLimits;
 import java.time.Clock;
@@ -156,5 +158,18 @@ final class SessionWritesTest {
         access.within(null);
         assertThat(write("k0").number()).isEqualTo(657);
         assertThat(write("one more").number()).isEqualTo(1);
+    }
+
+    @Test
+    void aReusedNumberIsNamedAsTheCause() {
+        within(1);
+        assertThat(write("a").applied()).isTrue();
+        within(1);
+        OperationWriter writer = new OperationWriter();
+        assertThatThrownBy(() -> access.write(
+                        writer.begin(OperationType.DELETE, Bytes.utf8("a")).end(), Access.noSink()))
+                .hasMessageContaining("number 1 of this session was used for another command");
+        within(2);
+        assertThat(write("a").number()).isEqualTo(2);
     }
 }

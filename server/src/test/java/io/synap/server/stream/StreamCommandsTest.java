@@ -221,4 +221,14 @@ final class StreamCommandsTest {
                         SynapException.class,
                         refused -> assertThat(refused.code()).isEqualTo(code));
     }
+
+    @Test
+    void anInvalidArgumentIsNamed() {
+        assertThatThrownBy(() -> streams.configure(text("r"), Mode.CREATE, new Settings(-1L, null, null, null)))
+                .hasMessage("the maximum of events must be at least 0, not -1");
+        assertThatThrownBy(() -> streams.remove(text("r"), List.of()))
+                .hasMessage("the number of ids must be from 1 to 65535, not 0");
+        assertThatThrownBy(() -> create("r", "g".repeat(1025)))
+                .hasMessage("the name of a group or consumer has at most 1024 bytes");
+    }
 }
