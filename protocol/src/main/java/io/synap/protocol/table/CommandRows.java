@@ -123,8 +123,8 @@ public final class CommandRows {
         hyperloglog.pfmerge | PFMERGE destination sources ; PFCOUNT destination | count:integer destination
         bitmap.setbit | SETBIT key offset value:integer | old_value:integer key offset
         bitmap.getbit | GETBIT key offset | value:integer key offset
-        bitmap.bitcount | BITCOUNT key [start=0 end=-1 [unit(byte,bit)]] | count:integer key
-        bitmap.bitpos | BITPOS key value:integer [start=0 [end=-1 [unit(byte,bit)]]] | position:position key
+        bitmap.bitcount | BITCOUNT key [start=0 end=-1 unit(byte,bit)=bit] | count:integer key
+        bitmap.bitpos | BITPOS key value:integer [start=0 end=-1 unit(byte,bit)=bit] | position:position key
         bitmap.bitop | BITOP operation(and,or,xor,not) destination source_keys | length:integer destination
         bitmap.bitfield | BITFIELD key operations | results:values key
         """;

@@ -13,6 +13,7 @@ import io.synap.server.value.Fields;
 import io.synap.server.value.NativeText;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The routes of collections, scripts and transactions. Stateless.
@@ -159,6 +160,10 @@ final class CollectionRoutes {
         POST /transaction/unwatch transaction.unwatch
         """;
 
+    /** By path: the fields whose default differs from that of the command. */
+    private static final Map<String, Map<String, String>> DEFAULTS =
+            Map.of(ShortDialect.PREFIX + "/bitmaps/{key}", Map.of("unit", "byte"));
+
     private CollectionRoutes() {}
 
     static List<Route> of(RowCalls rows) {
@@ -198,6 +203,7 @@ final class CollectionRoutes {
             }
         }
         boolean hasBody = route.body() != Route.Body.NONE;
+        Map<String, String> defaults = DEFAULTS.getOrDefault(route.template(), Map.of());
         Shape takes = CommandCatalogue.get(row.name()).takes();
         // A query has no lists.
         Shape others = takes.without(field ->
@@ -207,12 +213,14 @@ final class CollectionRoutes {
                 .by(exchange -> rows.execute(
                         row,
                         new RouteCall(exchange, 0),
-                        payload(exchange, hasBody, variables),
+                        payload(exchange, hasBody, variables, defaults),
                         !hasBody && exchange.dialect() == Dialect.REST));
     }
 
-    private static Fields payload(Exchange exchange, boolean hasBody, List<String> variables) {
+    private static Fields payload(
+            Exchange exchange, boolean hasBody, List<String> variables, Map<String, String> defaults) {
         ObjectNode payload = JsonNodeFactory.instance.objectNode();
+        defaults.forEach(payload::put);
         exchange.query().forEach(payload::put);
         Fields body = hasBody ? exchange.fields() : Fields.of(null);
         body.names().forEach(name -> payload.set(name, body.any(name)));

@@ -141,7 +141,9 @@ final class CollectionScript {
         bitmap.bitpos {'key':'b1','value':1,'end':8,'unit':'bit'} -> {'position':null,'key':'b1'}
         bitmap.bitop {'operation':'NOT','destination':'b2','source_keys':['b1']} -> {'length':2,'destination':'b2'}
         bitmap.bitcount {'key':'b2'} -> {'count':15,'key':'b2'}
-        bitmap.bitcount {'key':'b2','start':1} -> {'count':7,'key':'b2'}
+        bitmap.bitcount {'key':'b2','start':1,'unit':'byte'} -> {'count':7,'key':'b2'}
+        bitmap.bitcount {'key':'b2','start':1,'end':9} -> {'count':8,'key':'b2'}
+        bitmap.bitpos {'key':'b1','value':1,'start':6} -> {'position':9,'key':'b1'}
         bitmap.bitfield {'key':'b2','operations':[{'operation':'GET','offset':0,'width':8,'signed':true},\
         {'operation':'INCRBY','offset':0,'width':8,'increment':1,'overflow':'FAIL'},\
         {'operation':'INCRBY','offset':0,'width':8,'increment':3},{'operation':'SET','offset':0,'width':4,'value':1}]} \
