@@ -63,6 +63,17 @@ public final class Databases {
         return database == null ? 0 : database.keys.keyCount.get();
     }
 
+    /** The number of keys in a database whose deadline has passed, but which are not removed yet. Needs the shard's lock. */
+    public long expiredKeyCount(int number, long now) {
+        Database database = find(number);
+        return database == null ? 0 : database.keys.deadlines.countBelow(now + 1);
+    }
+
+    /** As {@link #keyCount}, without those of {@link #expiredKeyCount}. Needs the shard's lock. */
+    public long liveKeyCount(int number, long now) {
+        return keyCount(number) - expiredKeyCount(number, now);
+    }
+
     /** The number of keys with a deadline in a database. */
     public long expiringKeyCount(int number) {
         Database database = find(number);

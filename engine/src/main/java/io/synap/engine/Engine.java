@@ -117,13 +117,6 @@ public final class Engine implements StateMachine, AutoCloseable {
                 .sum();
     }
 
-    /** The number of keys with a deadline in one database. */
-    public long expiringKeyCount(int database) {
-        return Arrays.stream(shards)
-                .mapToLong(each -> each.databases().expiringKeyCount(database))
-                .sum();
-    }
-
     /** The number of rooms with a deadline in one database. */
     public long expiringRoomCount(int database) {
         return Arrays.stream(shards)

@@ -134,6 +134,24 @@ public final class OrderedIndex {
         return false;
     }
 
+    /** The number of items with a lower major. It visits their leaves, not each item. */
+    public long countBelow(long major) {
+        return root == 0 ? 0 : countBelow(root, height, major);
+    }
+
+    private static long countBelow(long node, int level, long major) {
+        if (level == 0) {
+            return OrderedNode.lowerBound(node, major, Long.MIN_VALUE);
+        }
+        int last = OrderedNode.childFor(node, major, Long.MIN_VALUE);
+        long count = 0;
+        for (int at = 0; at <= last; at++) {
+            long child = OrderedNode.payload(node, at);
+            count += level == 1 && at < last ? OrderedNode.count(child) : countBelow(child, level - 1, major);
+        }
+        return count;
+    }
+
     /** Removes at most this many of the first items; false if none is left. */
     public boolean drop(int most) {
         for (int i = 0; i < most && root != 0; i++) {

@@ -54,6 +54,11 @@ final class OrderedIndexTest {
                 }
                 assertFirst(model);
                 assertSeek(model, new Item(random.nextInt(spread) + i / 100, random.nextInt(i + 1)));
+                if (i % 1000 == 0) {
+                    Item limit = new Item(random.nextInt(spread + i / 100), 0);
+                    assertThat(index.countBelow(limit.deadline()))
+                            .isEqualTo(model.headMap(limit).size());
+                }
             }
             while (!model.isEmpty()) {
                 assertFirst(model);

@@ -395,15 +395,15 @@ public abstract sealed class ShardReader permits ShardHolder {
         return keys.scan(cursor, countHint, now, visitor, roomVisitor);
     }
 
-    /** The number of keys in the database, including expired ones that were not removed yet. Locks one shard after the other. */
+    /** The number of keys in the database, without those whose deadline has passed. Locks one shard after the other. */
     public long keyCount() {
         if (!node.repliesAwaitSync()) {
-            return node.engine().keyCount(database);
+            return KeyCounts.of(this, database).keys();
         }
         // What is counted must be safe before the client sees it.
         long sum = 0;
         for (int index = 0; index < Slots.SHARDS; index++) {
-            sum += openAt(index).databases().keyCount(database);
+            sum += openAt(index).databases().liveKeyCount(database, now);
             close();
         }
         return sum;

@@ -2,9 +2,9 @@ package io.synap.server.resp;
 
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.server.command.InfoFields;
+import io.synap.server.node.KeyCounts;
 import io.synap.server.node.Node;
 import io.synap.server.node.Role;
-import io.synap.server.security.Rights;
 import java.lang.management.ManagementFactory;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -69,13 +69,13 @@ final class InfoCommand {
                 if (!text.isEmpty()) {
                     text.append("\r\n");
                 }
-                section(section, text, call.allowed().rights());
+                section(section, text, call);
             }
         }
         call.reply().verbatim(text.toString());
     }
 
-    private void section(String name, StringBuilder text, Rights rights) {
+    private void section(String name, StringBuilder text, Call call) {
         String title = name.equals("cpu") ? "CPU" : Character.toUpperCase(name.charAt(0)) + name.substring(1);
         text.append("# ").append(title).append("\r\n");
         Map<String, Object> lines = new LinkedHashMap<>();
@@ -90,10 +90,10 @@ final class InfoCommand {
             case "errorstats" -> shared.statistics().errors(lines);
             case "cpu" -> cpu(lines);
             case "cluster" -> lines.put("cluster_enabled", shared.node().leadership() == null ? 0 : 1);
-            default -> keyspace(lines);
+            default -> keyspace(lines, call);
         }
         shared.admin().info(name, lines::put);
-        InfoFields.visible(lines, rights)
+        InfoFields.visible(lines, call.allowed().rights())
                 .forEach((field, value) ->
                         text.append(field).append(':').append(value).append("\r\n"));
     }
@@ -197,13 +197,12 @@ final class InfoCommand {
         lines.put("available_processors", Runtime.getRuntime().availableProcessors());
     }
 
-    private void keyspace(Map<String, Object> lines) {
+    private void keyspace(Map<String, Object> lines, Call call) {
         for (int database = 0; database < EncodedOperation.DATABASES; database++) {
-            long keys = shared.node().engine().keyCount(database)
-                    + shared.node().serverRooms().otherCount(database);
+            KeyCounts counts = KeyCounts.of(call.access(), database);
+            long keys = counts.keys() + shared.node().serverRooms().otherCount(database);
             if (keys > 0) {
-                long expiring = shared.node().engine().expiringKeyCount(database)
-                        + shared.node().engine().expiringRoomCount(database);
+                long expiring = counts.expiring() + shared.node().engine().expiringRoomCount(database);
                 lines.put("db" + database, "keys=" + keys + ",expires=" + expiring + ",avg_ttl=0");
             }
         }

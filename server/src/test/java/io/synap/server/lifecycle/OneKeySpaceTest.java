@@ -220,4 +220,40 @@ class OneKeySpaceTest {
             budget.change(0, EvictionPolicy.NOEVICTION);
         }
     }
+
+    @Test
+    void keysWithAPastDeadlineAreNotCounted() throws Exception {
+        call("SET stays v EX 100000");
+        // The expiry thread cannot remove keys within a transaction.
+        for (String each : List.of(
+                "MULTI",
+                "SET a v PXAT 1",
+                "SET b v",
+                "SET b v EXAT 1",
+                "SET c v",
+                "GETEX c PXAT 1",
+                "HSET h f v",
+                "HPEXPIREAT h 1 FIELDS 1 f",
+                "XADD r * f v",
+                "PEXPIREAT r 1",
+                "DBSIZE",
+                "INFO keyspace")) {
+            call(each);
+        }
+        assertThat(call("EXEC")).contains(", 1, # Keyspace", "db0:keys=1,expires=1,");
+        call("SET a v PXAT 1");
+        assertThat(http("POST /command {\"command\":\"kv.stats\"}").toString())
+                .contains("\"total_keys\":1,\"expiring_keys\":1,");
+    }
+
+    @Test
+    void bitmapRangesCountBitsExceptOnTheRestRoute() throws Exception {
+        call("SETBIT days 4 1");
+        call("SETBIT days 20 1");
+        assertThat(http("GET /bitmap/days/bitcount?end=9").path("count").asInt())
+                .isEqualTo(1);
+        assertThat(http("GET /bitmaps/days?end=9").path("count").asInt()).isEqualTo(2);
+        assertThat(http("GET /bitmaps/days?end=9&unit=bit").path("count").asInt())
+                .isEqualTo(1);
+    }
 }

@@ -77,7 +77,7 @@ public final class KeysOfGroups {
     private static long count(Access access, long shards) {
         long sum = 0;
         for (long rest = shards; rest != 0; rest &= rest - 1) {
-            sum += access.openAt(Long.numberOfTrailingZeros(rest)).databases().keyCount(0);
+            sum += access.openAt(Long.numberOfTrailingZeros(rest)).databases().liveKeyCount(0, access.now());
             access.close();
         }
         return sum;

@@ -9,6 +9,7 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.server.call.CommandCall;
 import io.synap.server.call.system.Admin;
 import io.synap.server.kv.KvCommands.Move;
+import io.synap.server.node.KeyCounts;
 import io.synap.server.value.LargeBody;
 import io.synap.server.value.NativeText;
 import io.synap.server.value.ValueJson;
@@ -274,7 +275,7 @@ public final class KvReplies {
                 .name("total_keys")
                 .number(keyCount())
                 .name("expiring_keys")
-                .number(engine.expiringKeyCount(0))
+                .number(KeyCounts.of(store.access(), 0).expiring())
                 .name("total_memory_bytes")
                 .number(engine.usedBytes())
                 .name("operations")
