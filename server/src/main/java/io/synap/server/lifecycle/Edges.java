@@ -1,8 +1,9 @@
 package io.synap.server.lifecycle;
 
+import io.synap.server.socket.Listeners;
 import io.vertx.core.Future;
 import java.io.IOException;
-import java.io.InterruptedIOException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -12,19 +13,18 @@ import org.slf4j.LoggerFactory;
 /** Waits for the parts of a server that start and stop on event loops. No state. */
 final class Edges {
     private static final Logger LOG = LoggerFactory.getLogger(SynapServer.class);
-    private static final long EDGE_SECONDS_MAX = 20;
+    private static final long STOP_SECONDS_MAX = 20;
 
     private Edges() {}
 
     static <T> T await(Future<T> starting, String edge, String host, int port) throws IOException {
         try {
-            return starting.await(EDGE_SECONDS_MAX, TimeUnit.SECONDS);
-        } catch (Exception failed) { // also checked ones, which await does not declare
-            if (failed instanceof InterruptedException) {
-                Thread.currentThread().interrupt();
-                throw new InterruptedIOException("the start was interrupted");
+            return Listeners.await(starting);
+        } catch (ExecutionException failed) {
+            if (failed.getCause() instanceof IOException refused) {
+                throw new ListenException(edge, host, port, refused);
             }
-            throw new ListenException(edge, host, port, failed);
+            throw new IOException("the " + edge + " listener cannot start: " + failed.getCause(), failed);
         }
     }
 
@@ -34,7 +34,7 @@ final class Edges {
             return true;
         }
         try {
-            stopping.await(EDGE_SECONDS_MAX, TimeUnit.SECONDS);
+            stopping.await(STOP_SECONDS_MAX, TimeUnit.SECONDS);
             return true;
         } catch (TimeoutException | RuntimeException failed) {
             LOG.error("{} did not stop cleanly", what, failed);

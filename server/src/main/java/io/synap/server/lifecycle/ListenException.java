@@ -1,13 +1,15 @@
 package io.synap.server.lifecycle;
 
 import java.io.IOException;
+import java.util.Objects;
 
 /** A port could not be opened. The message names the settings and says what to do. */
 final class ListenException extends IOException {
     /** @param edge the section of its settings: {@code http} or {@code resp} */
     ListenException(String edge, String host, int port, Throwable failure) {
         super(
-                "cannot listen on " + host + ":" + port + ", " + advice(edge, String.valueOf(failure.getMessage())),
+                "cannot listen on " + host + ":" + port + ", "
+                        + advice(edge, Objects.toString(failure.getMessage(), failure.toString())),
                 failure);
     }
 

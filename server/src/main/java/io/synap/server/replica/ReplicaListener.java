@@ -10,15 +10,15 @@ import io.synap.server.config.ReplicationConfig;
 import io.synap.server.node.Leadership;
 import io.synap.server.node.Role;
 import io.synap.server.socket.FreePorts;
+import io.synap.server.socket.Listeners;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.security.SecureRandom;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,7 +29,6 @@ final class ReplicaListener {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaListener.class);
     private static final int REPLICAS_MAX = 32;
     private static final int NONCE_BYTES = 32;
-    private static final long SECONDS_MAX = 10;
 
     private final Replication.Parts parts;
     private final @Nullable Source source;
@@ -81,21 +80,19 @@ final class ReplicaListener {
         NetServer opened = parts.vertx().createNetServer(options).connectHandler(this::connected);
         server = opened;
         try {
-            port = opened.listen(FreePorts.orFree(config.port()), config.host())
-                    .await(SECONDS_MAX, TimeUnit.SECONDS)
+            port = Listeners.await(opened.listen(FreePorts.orFree(config.port()), config.host()))
                     .actualPort();
             parts.tls().listener().keepCurrent(opened::updateSSLOptions);
-        } catch (Exception failed) { // also checked ones, which await does not declare
-            if (failed instanceof InterruptedException) {
-                Thread.currentThread().interrupt();
-                throw new InterruptedIOException("the start was interrupted");
+        } catch (ExecutionException failed) {
+            if (!(failed.getCause() instanceof IOException refused)) {
+                throw new IOException("the replication listener cannot start: " + failed.getCause(), failed);
             }
             // Another server on this machine may use the default port, and most servers have no replicas.
             LOG.warn(
                     "replicas cannot connect: {}:{} is not available ({}); replication.port sets another port",
                     config.host(),
                     config.port(),
-                    failed.getMessage());
+                    refused.getMessage());
         }
     }
 
