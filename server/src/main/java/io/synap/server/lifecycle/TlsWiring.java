@@ -28,9 +28,8 @@ final class TlsWiring implements MetricSource {
         return config.http() && certificates != null ? certificates : ListenerTls.NONE;
     }
 
-    /** @throws IOException if the authorities of the primary's certificate cannot be read */
-    PeerTls peers() throws IOException {
-        return config.replication() && certificates != null ? PeerTls.of(config, certificates) : PeerTls.NONE;
+    PeerTls peers() {
+        return config.replication() && certificates != null ? PeerTls.of(certificates) : PeerTls.NONE;
     }
 
     ListenerTls resp() {

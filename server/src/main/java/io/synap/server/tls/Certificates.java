@@ -1,8 +1,8 @@
 package io.synap.server.tls;
 
 import io.synap.server.config.TlsConfig;
+import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetServerOptions;
-import io.vertx.core.net.PemKeyCertOptions;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -66,9 +66,9 @@ public final class Certificates implements ListenerTls, AutoCloseable {
         servers.add(server);
     }
 
-    /** The present certificate and its key, for a connection to another server. */
-    PemKeyCertOptions pair() {
-        return current.pair();
+    /** The present certificate and authorities, for a connection to another server. */
+    ClientSSLOptions peerOptions() {
+        return current.peerOptions();
     }
 
     private void update(Server server) {

@@ -3,6 +3,7 @@ package io.synap.server.tls;
 import io.synap.server.config.TlsConfig;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ClientAuth;
+import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
@@ -21,7 +22,7 @@ import java.util.Iterator;
 import java.util.Set;
 import javax.net.ssl.X509KeyManager;
 
-/** The server's certificate with its key, and the authorities of client certificates. All are checked. Immutable. */
+/** The server's certificate with its key, and the authorities of clients and other servers. All are checked. Immutable. */
 final class Credentials {
     private static final Set<String> VERSIONS = Set.of("TLSv1.2", "TLSv1.3");
     private static final byte[] PROBE = {1, 2, 3};
@@ -47,6 +48,9 @@ final class Credentials {
         };
         if (clients != ClientAuth.NONE) {
             var _ = first("tls.client_ca", config.clientCa(), files.authorities());
+        }
+        if (config.replication()) {
+            var _ = first("tls.primary_ca", config.primaryCa(), files.peerAuthorities());
         }
         return new Credentials(files, clients, own.getNotAfter().toInstant());
     }
@@ -112,8 +116,11 @@ final class Credentials {
         return new PemKeyCertOptions().addCertValue(files.certificate()).addKeyValue(files.key());
     }
 
-    PemKeyCertOptions pair() {
-        return pair(files);
+    ClientSSLOptions peerOptions() {
+        return new ClientSSLOptions()
+                .setHostnameVerificationAlgorithm("HTTPS")
+                .setTrustOptions(new PemTrustOptions().addCertValue(files.peerAuthorities()))
+                .setKeyCertOptions(pair(files));
     }
 
     /** When the certificate ends. */
@@ -123,7 +130,7 @@ final class Credentials {
 
     void addTo(NetServerOptions options) {
         options.setSsl(true)
-                .setKeyCertOptions(pair())
+                .setKeyCertOptions(pair(files))
                 .setClientAuth(clients)
                 .setEnabledSecureTransportProtocols(VERSIONS);
         if (clients != ClientAuth.NONE) {

@@ -1,28 +1,21 @@
 package io.synap.server.tls;
 
-import io.synap.server.config.TlsConfig;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.ClientSSLOptions;
-import io.vertx.core.net.PemTrustOptions;
-import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** TLS between servers: a replica checks the certificate of its primary, and shows its own if asked. Thread-safe. */
 public final class PeerTls {
     /** Without TLS. */
-    public static final PeerTls NONE = new PeerTls(null, null);
+    public static final PeerTls NONE = new PeerTls(null);
 
     private final @Nullable Certificates own;
-    private final @Nullable Buffer authorities;
 
-    private PeerTls(@Nullable Certificates own, @Nullable Buffer authorities) {
+    private PeerTls(@Nullable Certificates own) {
         this.own = own;
-        this.authorities = authorities;
     }
 
-    /** @throws IOException if the file with the authorities cannot be read */
-    public static PeerTls of(TlsConfig config, Certificates own) throws IOException {
-        return new PeerTls(own, PemFiles.content("tls.primary_ca", config.primaryCa()));
+    public static PeerTls of(Certificates own) {
+        return new PeerTls(own);
     }
 
     /** For the port for replicas. */
@@ -35,12 +28,6 @@ public final class PeerTls {
      * TLS.
      */
     public @Nullable ClientSSLOptions connection() {
-        if (own == null || authorities == null) {
-            return null;
-        }
-        return new ClientSSLOptions()
-                .setHostnameVerificationAlgorithm("HTTPS")
-                .setTrustOptions(new PemTrustOptions().addCertValue(authorities))
-                .setKeyCertOptions(own.pair());
+        return own == null ? null : own.peerOptions();
     }
 }

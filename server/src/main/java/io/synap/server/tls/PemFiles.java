@@ -12,8 +12,9 @@ import java.nio.file.Path;
  * The content of the configured files, not checked. Immutable.
  *
  * @param authorities empty if clients need no certificates
+ * @param peerAuthorities empty without TLS between servers
  */
-record PemFiles(Buffer certificate, Buffer key, Buffer authorities) {
+record PemFiles(Buffer certificate, Buffer key, Buffer authorities, Buffer peerAuthorities) {
     /** @throws IOException if a file cannot be read; the message names it */
     static PemFiles read(TlsConfig config) throws IOException {
         return new PemFiles(
@@ -21,10 +22,11 @@ record PemFiles(Buffer certificate, Buffer key, Buffer authorities) {
                 content("tls.key", config.key()),
                 config.clientCertificates() == ClientCertificates.NONE
                         ? Buffer.buffer()
-                        : content("tls.client_ca", config.clientCa()));
+                        : content("tls.client_ca", config.clientCa()),
+                config.replication() ? content("tls.primary_ca", config.primaryCa()) : Buffer.buffer());
     }
 
-    static Buffer content(String setting, Path file) throws IOException {
+    private static Buffer content(String setting, Path file) throws IOException {
         try {
             return Buffer.buffer(Files.readAllBytes(file));
         } catch (NoSuchFileException missing) {

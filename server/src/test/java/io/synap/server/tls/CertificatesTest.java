@@ -6,6 +6,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.synap.server.config.SynapConfig;
+import io.vertx.core.net.PemTrustOptions;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,6 +43,8 @@ class CertificatesTest {
                         Map.of(),
                         List.of(
                                 "tls.http=true",
+                                "tls.replication=true",
+                                "tls.primary_ca=" + authority.authority(),
                                 "tls.certificate=" + authority.file("server.crt"),
                                 "tls.key=" + authority.file("server.key")))
                 .tls());
@@ -77,5 +81,22 @@ class CertificatesTest {
         authority.issue("server", Duration.ofDays(-1));
         load().close();
         assertThat(logged()).singleElement().asString().contains("has expired");
+    }
+
+    @Test
+    void connectionsToOtherServersUseChangedAuthorities(@TempDir Path other) throws Exception {
+        authority.issue("server", Duration.ofDays(20));
+        try (Certificates certificates = load()) {
+            String both =
+                    Files.readString(authority.authority()) + Files.readString(new TestAuthority(other).authority());
+            for (String content : List.of(both, "nothing")) {
+                authority.replace("ca.crt", content);
+                certificates.check();
+                PemTrustOptions trust =
+                        (PemTrustOptions) certificates.peerOptions().getTrustOptions();
+                assertThat(trust.getCertValues()).singleElement().hasToString(both);
+            }
+            assertThat(logged()).last().asString().contains("tls.primary_ca");
+        }
     }
 }
