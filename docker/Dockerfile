@@ -1,14 +1,15 @@
-# The image of Synap. It contains the package that ./synap package makes:
+# The image of Synap, built from the source code. The host needs only Docker. In the root of the checkout:
 #
-#   ./synap package
-#   docker build --tag synap --file docker/Dockerfile target/packages
+#   docker build --tag synap --file docker/Dockerfile .
 #
-# The base needs bash and glibc.
+# The builder needs a JDK 25 and Maven. Both images need bash and glibc.
+ARG BUILDER=maven:3.9-eclipse-temurin-25
 ARG BASE=debian:12-slim
 
-FROM ${BASE} AS program
-ADD synap-*-linux-*.tar.gz /opt/
-RUN mv /opt/synap-* /opt/synap && /opt/synap/bin/synap aot
+# It runs on the target platform, because the Java runtime and the start-up caches are made for that.
+FROM ${BUILDER} AS program
+COPY . /source
+RUN SYNAP_AOT=off bash /source/synap package --tree /opt/synap && /opt/synap/bin/synap aot
 
 FROM ${BASE}
 COPY --from=program /opt/synap /opt/synap

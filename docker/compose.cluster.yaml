@@ -1,6 +1,6 @@
 # A cluster of three members with Prometheus and Grafana; see docs/operations/cluster.md.
 #
-#   ./synap package
+#   docker/certificate docker/tls synap1 synap2 synap3
 #   cp docker/.env.example docker/.env     (and set both secrets in it)
 #   docker compose --file docker/compose.cluster.yaml up --build
 #
@@ -30,9 +30,10 @@ services:
     <<: *member
     # Only here, because each service with this section builds the image once more.
     build:
-      context: ../target/packages
-      dockerfile: ../../docker/Dockerfile
+      context: ..
+      dockerfile: docker/Dockerfile
       args:
+        BUILDER: ${BUILDER_IMAGE:-maven:3.9-eclipse-temurin-25}
         BASE: ${BASE_IMAGE:-debian:12-slim}
     environment: {<<: *settings, SYNAP_CLUSTER_NODE: n1}
     ports: ['127.0.0.1:15500:15500', '127.0.0.1:6380:6380']

@@ -1,6 +1,5 @@
 # Synap with Prometheus and Grafana; see docs/operations/install.md.
 #
-#   ./synap package
 #   cp docker/.env.example docker/.env     (and set a key in it)
 #   docker compose --file docker/compose.yaml up --build
 #
@@ -9,9 +8,10 @@ services:
   synap:
     image: ${SYNAP_IMAGE:-synap}
     build:
-      context: ../target/packages
-      dockerfile: ../../docker/Dockerfile
+      context: ..
+      dockerfile: docker/Dockerfile
       args:
+        BUILDER: ${BUILDER_IMAGE:-maven:3.9-eclipse-temurin-25}
         BASE: ${BASE_IMAGE:-debian:12-slim}
     environment:
       SYNAP_AUTH_ADMIN_KEY: ${SYNAP_AUTH_ADMIN_KEY:?set it in docker/.env}

@@ -10,14 +10,17 @@ make_packages() {
     local packages=$home/target/packages engine version name tree
     [[ -x $java_home/bin/jlink ]] || fail "the packages contain a Java runtime, and $java_home cannot make one (no jlink)." \
         "Set JAVA_HOME to a whole JDK $jdk_wanted."
+    if (($# > 0)); then
+        [[ $# == 2 && $1 == --tree && ! -e $2 ]] || fail "package takes only --tree FOLDER, with a folder that does not exist"
+        fill_tree "$2"
+        return
+    fi
     engine=$(printf '%s\n' "$program"/lib/synap-engine-*.jar)
     version=${engine##*/synap-engine-}
     version=${version%.jar}
     name=synap-$version-$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m)
     tree=$packages/tree/$name
     rm -rf "$packages"
-    mkdir -p "$tree"
-
     fill_tree "$tree"
     note "packing $name.tar.gz …"
     tar --create --directory "$packages/tree" --owner=0 --group=0 --numeric-owner "$name" | gzip >"$packages/$name.tar.gz"
@@ -37,12 +40,13 @@ make_packages() {
 # Puts into folder $1 what an installation consists of.
 fill_tree() {
     local tree=$1
+    mkdir -p "$tree/bin"
     note "making a Java runtime …"
     "$java_home/bin/jlink" --add-modules "$runtime_modules" --strip-debug --no-header-files --no-man-pages \
         --output "$tree/runtime"
     "$java_home/bin/java" "$home/packages/StoreJars.java" "$program" "$tree"
     cp "$home/packages/start-up-cache.sh" "$tree/lib"
-    install -D -m 755 "$home/synap" "$tree/bin/synap"
+    install -m 755 "$home/synap" "$tree/bin/synap"
     cp "$home/config.yml" "$home/LICENSE" "$tree"
     chmod -R u=rwX,go=rX "$tree"
 }

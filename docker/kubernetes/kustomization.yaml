@@ -1,6 +1,7 @@
 # A cluster of three members; see docs/operations/cluster.md.
 #
 #   cp docker/kubernetes/.env.example docker/kubernetes/.env     (and set both values in it)
+#   docker/certificate docker/kubernetes/tls synap-{0,1,2}.synap-members
 #   kubectl apply --kustomize docker/kubernetes
 resources: [synap.yaml]
 
@@ -9,7 +10,8 @@ images:
     newName: synap # or its name in a registry of your own
     newTag: latest
 
-# The members start again, one after the other, when a secret changes.
+# The members start again, one after the other, when a secret changes. Meanwhile they use different certificates, and
+# ca.crt must be valid for both.
 secretGenerator:
   - name: synap
     envs: [.env]

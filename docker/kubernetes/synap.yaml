@@ -90,8 +90,15 @@ spec:
             - {name: SYNAP_TLS_CERTIFICATE, value: /etc/synap/tls/tls.crt}
             - {name: SYNAP_TLS_KEY, value: /etc/synap/tls/tls.key}
             - {name: SYNAP_TLS_PRIMARY_CA, value: /etc/synap/tls/ca.crt}
-            # The names by which clients reach it over HTTP.
-            - {name: SYNAP_HTTP_SERVER_NAMES, value: "[synap, '*.synap-members', '*.svc', '*.svc.cluster.local']"}
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+            # The names by which clients reach it over HTTP. Add that of an Ingress, or another cluster domain.
+            - name: SYNAP_HTTP_SERVER_NAMES
+              value: >-
+                [synap, synap-members, '*.synap-members',
+                synap.$(POD_NAMESPACE), synap-members.$(POD_NAMESPACE), '*.synap-members.$(POD_NAMESPACE)',
+                '*.svc', '*.svc.cluster.local']
           envFrom:
             - secretRef: {name: synap}
           ports:

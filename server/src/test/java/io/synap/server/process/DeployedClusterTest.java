@@ -3,16 +3,16 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.tls.TestAuthority;
 import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -42,6 +42,7 @@ class DeployedClusterTest {
     private static final Path DOCKER = Path.of("..", "docker");
     private static final String KEY = "0123456789abcdef";
     private static final int COUNT = 3;
+    private static final Pattern REFERENCE = Pattern.compile("\\$\\((\\w+)\\)");
 
     private final HttpClient client = HttpClient.newHttpClient();
     private final List<Process> members = new ArrayList<>();
@@ -54,8 +55,21 @@ class DeployedClusterTest {
     @BeforeEach
     void install() throws Exception {
         synap = Installation.packaged(folder.resolve("synap")).resolve("bin/synap");
-        TestAuthority authority = new TestAuthority(folder);
-        authority.issue("tls", Duration.ofDays(1), address(0), address(1), address(2));
+        // Each member is at another step of a renewal that begins with a self-signed certificate.
+        String renewal = """
+            mkdir tls
+            openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=synap \
+            -addext subjectAltName=IP:$1 -keyout tls/tls.key -out tls/tls.crt
+            cp tls/tls.crt tls/ca.crt
+            for member in 0 1 2; do "$0" tls "$@"; cp -r tls tls$member; done
+            """;
+        String script = DOCKER.resolve("certificate").toAbsolutePath().toString();
+        Process process = new ProcessBuilder("bash", "-ec", renewal, script, address(0), address(1), address(2))
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
     }
 
     @AfterEach
@@ -96,15 +110,33 @@ class DeployedClusterTest {
             assertThat(probe(container, "livenessProbe", i)).isEqualTo(200);
         }
         assertThatItKeepsWrites();
+        for (String service : List.of("synap", "synap-members", "synap-0.synap-members")) {
+            for (String domain : List.of("", ".default", ".default.svc", ".default.svc.cluster.local")) {
+                assertThat(answerForHost(service + domain)).as(service + domain).startsWith("HTTP/1.0 200");
+            }
+        }
+        assertThat(answerForHost("synap.example")).startsWith("HTTP/1.0 403");
+    }
+
+    private static String answerForHost(String host) throws IOException {
+        try (Socket socket = new Socket(address(0), 15_500)) {
+            String request =
+                    "GET /info HTTP/1.0\r\nHost: %s:15500\r\nAuthorization: Bearer %s\r\n\r\n".formatted(host, KEY);
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        }
     }
 
     private static Map<String, String> environment(Map<?, ?> container, String pod) throws IOException {
         Map<String, String> environment = new HashMap<>();
+        Map<String, String> fields = Map.of("metadata.name", pod, "metadata.namespace", "default");
         for (Object each : list(at(container, "env"))) {
             Map<?, ?> variable = map(each);
             environment.put(
                     (String) variable.get("name"),
-                    variable.containsKey("value") ? (String) variable.get("value") : pod);
+                    variable.get("value") instanceof String value
+                            ? REFERENCE.matcher(value).replaceAll(name -> environment.get(name.group(1)))
+                            : fields.get((String) at(variable, "valueFrom", "fieldRef", "fieldPath")));
         }
         // The variables of the secret are those of this file.
         for (String each : Files.readAllLines(DOCKER.resolve("kubernetes/.env.example"))) {
@@ -197,7 +229,7 @@ class DeployedClusterTest {
     private String here(String value, int member, List<String> hosts) {
         String result = value.replace("0.0.0.0", address(member))
                 .replace("/var/lib/synap", folder.resolve("data" + member).toString())
-                .replace("/etc/synap/tls", folder.toString());
+                .replace("/etc/synap/tls", folder.resolve("tls" + member).toString());
         for (int i = 0; i < COUNT; i++) {
             result = result.replace("@" + hosts.get(i) + ":", "@" + address(i) + ":");
         }
