@@ -123,6 +123,8 @@ record Conflict(List<String> paths, String message) {
     }
 
     private static void buffers(RespConfig resp, List<Conflict> conflicts) {
+        // A configuration is valid on every machine or on none.
+        long all = resp.buffersBytesMax() == 0 ? DirectMemory.RESP_BYTES : resp.buffersBytesMax();
         atLeast(
                 conflicts,
                 List.of("resp.output_buffer_bytes_max", "resp.output_wait_bytes"),
@@ -132,13 +134,13 @@ record Conflict(List<String> paths, String message) {
         atLeast(
                 conflicts,
                 List.of("resp.buffers_bytes_max", "resp.pubsub_buffer_bytes_max"),
-                resp.buffersBytesMax(),
+                all,
                 resp.pubsubBufferBytesMax(),
                 "one subscriber must be able to use its share");
         atLeast(
                 conflicts,
                 List.of("resp.buffers_bytes_max", "resp.output_buffer_bytes_max", "resp.query_buffer_bytes_max"),
-                resp.buffersBytesMax(),
+                all,
                 Math.max(resp.outputBufferBytesMax(), resp.queryBufferBytesMax()),
                 "one connection must be able to use its share");
     }

@@ -23,14 +23,11 @@ public final class ContainerMemory {
      */
     private static final long VIRTUAL_MACHINE_BYTES = 128L << 20;
 
-    /** The limits of socket buffers never exceed this, even if the virtual machine allows more. */
+    /** More direct memory is not subtracted: the launcher chooses more only where {@link #SHARE_PERCENT} leaves it. */
     private static final long SOCKET_BUFFERS_BYTES_MAX = 256L << 20;
 
     /** What a member of a cluster takes besides: the classes, compiled code, threads and buffers of Ratis. */
     private static final long MEMBER_BYTES = 96L << 20;
-
-    /** What Ratis takes to write entries. A member also has a second ring. */
-    private static final long MEMBER_BUFFERS_BYTES = 9L << 20;
 
     private ContainerMemory() {}
 
@@ -48,30 +45,14 @@ public final class ContainerMemory {
         return budgetBytes(true);
     }
 
+    /** The virtual machine respects the limits of cgroups, version 1 and 2. */
+    static long totalBytes() {
+        return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+    }
+
     private static long budgetBytes(boolean member) {
-        // The virtual machine respects the limits of cgroups, version 1 and 2.
-        OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-        return budget(system.getTotalMemorySize(), Runtime.getRuntime().maxMemory(), socketBuffersBytes(), member);
-    }
-
-    /** The maximum size of all socket buffers. */
-    public static long socketBuffersBytes() {
-        return Math.min(PlatformDependent.maxDirectMemory(), SOCKET_BUFFERS_BYTES_MAX);
-    }
-
-    /** @throws ConfigException if the buffers of the log do not fit into the direct memory of the virtual machine */
-    public static void ensureRoomForLog(long ringBytes, boolean member) {
-        ensureRoomForLog(ringBytes, member, PlatformDependent.maxDirectMemory());
-    }
-
-    static void ensureRoomForLog(long ringBytes, boolean member, long directBytes) {
-        long needed = member ? 2 * ringBytes + MEMBER_BUFFERS_BYTES : ringBytes;
-        if (needed >= directBytes) {
-            throw new ConfigException(List.of("the log needs " + megabytes(needed) + " of the " + megabytes(directBytes)
-                    + " that it shares with socket buffers; "
-                    + (member ? "give a member of a cluster at least 512 MB, " : "")
-                    + "raise -XX:MaxDirectMemorySize, or lower persistence.ring_bytes"));
-        }
+        long buffers = Math.min(PlatformDependent.maxDirectMemory(), SOCKET_BUFFERS_BYTES_MAX);
+        return budget(totalBytes(), Runtime.getRuntime().maxMemory(), buffers, member);
     }
 
     static long budget(long totalBytes, long heapBytes, long socketBuffersBytes, boolean member) {

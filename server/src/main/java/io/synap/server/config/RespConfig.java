@@ -48,10 +48,10 @@ public record RespConfig(
         long pubsubBufferBytesMax,
 
         @Setting(
-                value = "128mb",
-                range = "1mb..64gb",
+                value = "0",
+                range = "0..64gb",
                 about = "Maximum size of the buffers of all connections; above it, the connection that needs more is"
-                        + " closed.")
+                        + " closed. 0: derived from the direct memory.")
         long buffersBytesMax,
 
         @Setting(

@@ -1,5 +1,6 @@
 package io.synap.server.config;
 
+import io.netty.util.internal.PlatformDependent;
 import java.util.OptionalInt;
 
 /** The section {@code server}. */
@@ -8,7 +9,8 @@ public record ServerConfig(
         @Setting(
                 value = "auto",
                 range = "1..256",
-                about = "Number of threads that serve sockets; auto uses one for every two cores.")
+                about = "Number of threads that serve sockets; auto uses one for every two cores, and at most one"
+                        + " for every 32 MB of direct memory.")
         OptionalInt eventLoops,
 
         @Setting(value = "auto", about = "Interface to the sockets; auto uses epoll if it can be loaded, else nio.")
@@ -16,6 +18,7 @@ public record ServerConfig(
 
     /** The number of event loops. */
     public int eventLoopCount() {
-        return eventLoops.orElseGet(() -> Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+        return eventLoops.orElseGet(() -> DirectMemory.autoEventLoops(
+                Runtime.getRuntime().availableProcessors(), PlatformDependent.maxDirectMemory()));
     }
 }

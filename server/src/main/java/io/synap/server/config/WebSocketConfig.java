@@ -21,10 +21,10 @@ public record WebSocketConfig(
         long outputBytesMax,
 
         @Setting(
-                value = "64mb",
-                range = "1mb..64gb",
+                value = "0",
+                range = "0..64gb",
                 about = "Maximum size of the buffers of all connections; above it, the connection that needs more is"
-                        + " closed with 4429.")
+                        + " closed with 4429. 0: derived from the direct memory.")
         long buffersBytesMax,
 
         @Setting(value = "10000", range = "1..1000000", about = "Maximum number of subscriptions of a connection.")

@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.server.config.DirectMemory;
 import io.synap.server.config.ServerConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.node.ConnectionLimit;
@@ -36,6 +37,14 @@ final class EventLoops {
      */
     static void ensureRoom(SynapConfig config) throws IOException {
         var _ = room(config, (long) config.server().eventLoopCount() * FILES_EACH);
+        DirectMemory direct = DirectMemory.of(config);
+        if (direct.hasTooManyLoops()) {
+            LOG.warn(
+                    "{} event loops can exhaust {} MB of direct memory; lower server.event_loops, or raise"
+                            + " -XX:MaxDirectMemorySize",
+                    direct.eventLoops(),
+                    direct.bytes() >> 20);
+        }
     }
 
     /** @throws IllegalArgumentException if the transport is not available on this machine */

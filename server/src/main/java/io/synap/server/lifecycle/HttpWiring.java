@@ -19,6 +19,7 @@ import io.synap.server.cluster.ClusterAdmin;
 import io.synap.server.command.AccessControl;
 import io.synap.server.completion.Completions;
 import io.synap.server.completion.Requester;
+import io.synap.server.config.DirectMemory;
 import io.synap.server.config.HttpConfig;
 import io.synap.server.config.SseConfig;
 import io.synap.server.config.SynapConfig;
@@ -188,12 +189,12 @@ final class HttpWiring implements Admin {
         return events == 0 || sockets == 0 ? 0 : TimeUnit.SECONDS.toMillis(Math.max(events, sockets));
     }
 
-    private static WebSocketSettings webSockets(WebSocketConfig given) {
+    private WebSocketSettings webSockets(WebSocketConfig given) {
         return new WebSocketSettings(
                 given.compression(),
                 Math.toIntExact(given.messageBytesMax()),
                 given.outputBytesMax(),
-                given.buffersBytesMax(),
+                DirectMemory.of(config).webSocketBytes(),
                 given.subscriptionsMax(),
                 given.commandsMax(),
                 TimeUnit.SECONDS.toMillis(given.pingSeconds()),
@@ -217,11 +218,12 @@ final class HttpWiring implements Admin {
                 Math.toIntExact(http.gzipBytesMin()));
     }
 
-    private static SseLimits events(SseConfig sse) {
+    private SseLimits events(SseConfig sse) {
         return new SseLimits(
                 Math.toIntExact(sse.outputBytesMax()),
                 TimeUnit.SECONDS.toMillis(sse.stallSeconds()),
-                TimeUnit.SECONDS.toMillis(sse.pingSeconds()));
+                TimeUnit.SECONDS.toMillis(sse.pingSeconds()),
+                DirectMemory.of(config).sseLoopBytes());
     }
 
     private TopicLimits topicLimits() {

@@ -2,7 +2,7 @@ package io.synap.server.lifecycle;
 
 import io.synap.protocol.resp.RespLimits;
 import io.synap.server.account.Accounts;
-import io.synap.server.config.ContainerMemory;
+import io.synap.server.config.DirectMemory;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.RedisConfig;
 import io.synap.server.config.RespConfig;
@@ -73,7 +73,7 @@ final class RespWiring implements RespAdmin {
                 config.resp().outputBufferBytesMax(),
                 TimeUnit.SECONDS.toMillis(config.resp().outputStallSeconds()),
                 config.resp().pubsubBufferBytesMax(),
-                Math.min(config.resp().buffersBytesMax(), ContainerMemory.socketBuffersBytes() / 4 * 3),
+                DirectMemory.of(config).respBytes(),
                 HELD_BATCHES_MAX,
                 config.resp().outputBufferBytesMax(),
                 streams(config),

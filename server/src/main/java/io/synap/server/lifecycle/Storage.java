@@ -25,7 +25,7 @@ import io.synap.replication.shipping.Replicas;
 import io.synap.replication.shipping.Source;
 import io.synap.replication.shipping.Timing;
 import io.synap.replication.snapshot.SnapshotOptions;
-import io.synap.server.config.ContainerMemory;
+import io.synap.server.config.DirectMemory;
 import io.synap.server.config.PersistenceConfig;
 import io.synap.server.config.ReadProof;
 import io.synap.server.config.SynapConfig;
@@ -54,10 +54,6 @@ import org.slf4j.LoggerFactory;
  */
 final class Storage implements Stored, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Storage.class);
-    /** Threads beside the event loops that write to the log, such as expiry. */
-    private static final int OTHER_APPENDERS = 8;
-
-    private static final int INLINE_RECORD_BYTES_MAX = 64 * 1024;
     private static final long EXTERNAL_RECORD_BYTES_MAX = 64L << 20;
     private static final long SYNC_INTERVAL_MILLIS = 1000;
     private static final int IMAGE_ATTEMPTS = 5;
@@ -94,7 +90,7 @@ final class Storage implements Stored, AutoCloseable {
     static Storage open(SynapConfig config, Clock clock) throws IOException {
         PersistenceConfig kept = config.persistence();
         if (kept.enabled()) {
-            ensureUsable(kept, config.cluster().enabled());
+            ensureUsable(config);
         }
         SecureRandom random = new SecureRandom();
         String primary = config.replication().follow().orElse("");
@@ -161,13 +157,14 @@ final class Storage implements Stored, AutoCloseable {
                         || !(found.ending() instanceof LogEnding.Closed));
     }
 
-    private static void ensureUsable(PersistenceConfig kept, boolean isMember) throws IOException {
-        if (!isMember && Place.isMember(kept.dir())) {
+    private static void ensureUsable(SynapConfig config) throws IOException {
+        PersistenceConfig kept = config.persistence();
+        if (!config.cluster().enabled() && Place.isMember(kept.dir())) {
             throw new IOException(kept.dir()
                     + " has the data of a cluster's member; start it with cluster.enabled, or copy the data with"
                     + " './synap backup' and './synap restore' for a server of its own");
         }
-        ContainerMemory.ensureRoomForLog(kept.ringBytes(), isMember);
+        DirectMemory.of(config).ensureLogFits();
         NeededLevel.ensureAtMost(FeatureLevel.MAX, new DiskFiles(), kept.dir());
     }
 
@@ -295,14 +292,12 @@ final class Storage implements Stored, AutoCloseable {
 
     private static PersistenceOptions options(SynapConfig config, Following following) {
         PersistenceConfig settings = config.persistence();
-        // Each may write one large record after it has checked for space, and small ones without a check.
-        int appenders = 2 * (config.server().eventLoopCount() + OTHER_APPENDERS);
-        long ring = Math.max(settings.ringBytes(), 2L * appenders * INLINE_RECORD_BYTES_MAX);
+        DirectMemory direct = DirectMemory.of(config);
         LogOptions log = new LogOptions(
                 settings.fsync(),
-                powerOfTwo(ring),
-                INLINE_RECORD_BYTES_MAX,
-                appenders,
+                direct.ringBytes(),
+                DirectMemory.INLINE_RECORD_BYTES_MAX,
+                direct.appenders(),
                 EXTERNAL_RECORD_BYTES_MAX,
                 settings.segmentBytes(),
                 SYNC_INTERVAL_MILLIS);
@@ -319,10 +314,6 @@ final class Storage implements Stored, AutoCloseable {
                 TimeUnit.SECONDS.toMillis(config.persistence().snapshot().intervalSeconds()),
                 config.persistence().snapshot().bytesPerSecondMax(),
                 IMAGE_ATTEMPTS);
-    }
-
-    private static int powerOfTwo(long atLeast) {
-        return Math.toIntExact(Long.highestOneBit(Math.max(1, atLeast - 1)) << 1);
     }
 
     /** Applies the settings that can change while the server runs. */

@@ -19,7 +19,7 @@ final class SseStreams {
     private final Access access;
     private final SyncGate gate;
     private final SseLimits limits;
-    private final BufferBudget budget = new BufferBudget(SseLimits.SHARED_BYTES_MAX);
+    private final BufferBudget budget;
     private final SseMetrics metrics;
     private final Set<SseStream> open = Collections.newSetFromMap(new IdentityHashMap<>());
     private long sweptNanos = System.nanoTime();
@@ -29,6 +29,7 @@ final class SseStreams {
         this.access = commands.access();
         this.gate = commands.gate();
         this.limits = limits;
+        this.budget = new BufferBudget(limits.loopBytesMax());
         this.metrics = metrics;
     }
 

@@ -35,16 +35,6 @@ class ContainerMemoryTest {
     }
 
     @Test
-    void aLogThatDoesNotFitIntoDirectMemoryIsRefused() {
-        ContainerMemory.ensureRoomForLog(16 << 20, false, 32 << 20);
-        ContainerMemory.ensureRoomForLog(16 << 20, true, 64 << 20);
-        assertThatThrownBy(() -> ContainerMemory.ensureRoomForLog(16 << 20, true, 32 << 20))
-                .hasMessageContainingAll("41 MB of the 32 MB", "at least 512 MB");
-        assertThatThrownBy(() -> ContainerMemory.ensureRoomForLog(1 << 30, false, 256 << 20))
-                .hasMessageContaining("persistence.ring_bytes");
-    }
-
-    @Test
     void aMemberOfAClusterLeavesLessForData() {
         assertThat(ContainerMemory.budget(512 << 20, 128 << 20, 64 << 20, true) >> 20)
                 .isEqualTo(76);

@@ -40,7 +40,7 @@ class SettingsTest {
                         new ServerConfig(OptionalInt.empty(), Transport.AUTO),
                         defaultHttp(),
                         new SseConfig(1 << 20, 120, 15),
-                        new WebSocketConfig(true, 4 << 20, 8 << 20, 64 << 20, 10_000, 64, 30, 90, 120),
+                        new WebSocketConfig(true, 4 << 20, 8 << 20, 0, 10_000, 64, 30, 90, 120),
                         defaultResp(),
                         defaultTls(),
                         new MemoryConfig(OptionalLong.empty(), EvictionPolicy.NOEVICTION, 100),
@@ -78,7 +78,7 @@ class SettingsTest {
 
     private static RespConfig defaultResp() {
         return new RespConfig(
-                true, "127.0.0.1", 6380, 10_000, 64 << 20, 16 << 20, 60, 32 << 20, 128 << 20, 64 << 20, 0, 10_000, 128);
+                true, "127.0.0.1", 6380, 10_000, 64 << 20, 16 << 20, 60, 32 << 20, 0, 64 << 20, 0, 10_000, 128);
     }
 
     private static HttpConfig defaultHttp() {

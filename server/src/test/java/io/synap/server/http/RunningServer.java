@@ -92,7 +92,7 @@ final class RunningServer implements AutoCloseable {
     static final QueueLimits QUEUE_LIMITS = new QueueLimits(64 * 1024, 100);
     static final TopicLimits TOPIC_LIMITS = new TopicLimits(64, 200, 40, 5);
 
-    static final SseLimits EVENTS = new SseLimits(128 * 1024, NEVER_MILLIS, NEVER_MILLIS);
+    static final SseLimits EVENTS = new SseLimits(128 * 1024, NEVER_MILLIS, NEVER_MILLIS, 32 << 20);
 
     static final ChannelLimits CHANNELS = new ChannelLimits(100, 64 * 1024, false);
 

@@ -34,7 +34,8 @@ final class ServerSentEventsTest {
 
     private void restartWith(long stallMillis, long pingMillis) {
         server.close();
-        server = new RunningServer(new SseLimits(RunningServer.EVENTS.outputBytesMax(), stallMillis, pingMillis));
+        server = new RunningServer(
+                new SseLimits(RunningServer.EVENTS.outputBytesMax(), stallMillis, pingMillis, 32 << 20));
     }
 
     @AfterEach

@@ -13,6 +13,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The launcher {@code synap}, installed in a folder of its own with the classes that are tested. */
 @Tag("ci")
@@ -101,8 +103,9 @@ final class LauncherTest {
         }
     }
 
-    @Test
-    void heapAndSocketBuffersFitTheContainer() throws Exception {
+    /** Gives the launcher a machine of this size, and a Java that prints its arguments. */
+    private void simulate(long megabytes, int cores) throws IOException {
+        Path memory = Files.writeString(folder.resolve("meminfo"), "MemTotal: " + (megabytes << 10) + " kB\n");
         Path java = Files.createDirectories(folder.resolve("jdk/bin")).resolve("java");
         Files.writeString(java, "#!/bin/sh\necho \"$@\"\n");
         assertThat(java.toFile().setExecutable(true)).isTrue();
@@ -111,10 +114,57 @@ final class LauncherTest {
         Files.writeString(
                 script,
                 Files.readString(script)
+                        .replace("/proc/meminfo", memory.toString())
+                        .replace(" nproc ", " echo " + cores + " ")
                         .replace("/sys/fs/cgroup", folder.resolve("groups").toString())
                         .replace(
                                 "/proc/self/cgroup",
                                 folder.resolve("membership").toString()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "256, 32, 64, 32, Serial, 2",
+        "512, 2, 128, 64, Serial,",
+        "2048, 128, 256, 256, Serial, 16",
+        "8192, 4, 512, 512, Serial,",
+        "16384, 8, 1024, 1024, G1,",
+        "131072, 1, 1024, 1024, Serial,",
+        "131072, 64, 4096, 4096, G1,"
+    })
+    void flagsFollowFromMemoryAndCores(
+            long megabytes, int cores, int heap, int direct, String collector, Integer usedCores) throws Exception {
+        simulate(megabytes, cores);
+        assertThat(List.of(flagsIn("").split(" ", -1)))
+                .contains(
+                        "-Xmx" + heap + "m",
+                        "-XX:MaxDirectMemorySize=" + direct + "m",
+                        "-XX:+Use" + collector + "GC",
+                        "-XX:-AOTAdapterCaching")
+                .filteredOn(flag -> flag.contains("ActiveProcessorCount"))
+                .isEqualTo(usedCores == null ? List.of() : List.of("-XX:ActiveProcessorCount=" + usedCores));
+    }
+
+    @Test
+    void aCpuQuotaLimitsTheCores() throws Exception {
+        simulate(32_768, 64);
+        Path group = Files.createDirectories(folder.resolve("groups/cpu"));
+        Files.writeString(group.resolveSibling("cpu.max"), "250000 100000\n");
+        assertThat(flagsIn("0::/\n")).contains("-Xmx384m");
+        Files.writeString(group.resolve("cpu.cfs_quota_us"), "200000\n");
+        Files.writeString(group.resolve("cpu.cfs_period_us"), "50000\n");
+        assertThat(flagsIn("1:cpu,cpuacct:/\n")).contains("-Xmx512m");
+    }
+
+    @Test
+    void aCollectorOfTheEnvironmentReplacesTheChosenOne() throws Exception {
+        assertThat(run(Map.of("JAVA_TOOL_OPTIONS", "-XX:+UseParallelGC"), "--version"))
+                .endsWith("[0]");
+    }
+
+    @Test
+    void heapAndSocketBuffersFitTheContainer() throws Exception {
+        simulate(16_384, 2);
         Path groups = Files.createDirectories(folder.resolve("groups/above/ours"));
         Files.createDirectories(folder.resolve("groups/memory"));
 

@@ -1,0 +1,110 @@
+package io.synap.server.config;
+
+import io.netty.util.internal.PlatformDependent;
+import java.util.List;
+
+/**
+ * Divides the JVM's direct memory between the log, the event loops and the buffer budgets of the transports. Immutable.
+ *
+ * @param bytes the value of {@code -XX:MaxDirectMemorySize}
+ */
+public record DirectMemory(SynapConfig config, long bytes, long containerBytes, int eventLoops) {
+    /** The largest record that is copied into the log's ring. */
+    public static final int INLINE_RECORD_BYTES_MAX = 64 * 1024;
+
+    /** The least that {@code resp.buffers_bytes_max: 0} asks for. */
+    static final long RESP_BYTES = 128L << 20;
+
+    private static final long WEBSOCKET_BYTES = 64L << 20;
+    private static final long SSE_LOOP_BYTES = 32L << 20;
+
+    /** The direct memory for each event loop of {@code server.event_loops: auto}. */
+    private static final long BYTES_PER_LOOP = 32L << 20;
+
+    /** What an event loop keeps for itself: scratch buffers and chunks of the allocator. */
+    private static final long LOOP_OWN_BYTES = 2L << 20;
+
+    /** What Ratis takes to write entries. A member also has a second ring. */
+    private static final long MEMBER_BYTES = 9L << 20;
+
+    /** Threads other than the event loops that append to the log. */
+    private static final int OTHER_APPENDERS = 8;
+
+    /** That of this process. */
+    public static DirectMemory of(SynapConfig config) {
+        return new DirectMemory(
+                config,
+                PlatformDependent.maxDirectMemory(),
+                ContainerMemory.totalBytes(),
+                config.server().eventLoopCount());
+    }
+
+    /** The value of {@code server.event_loops: auto}. */
+    static int autoEventLoops(int cores, long bytes) {
+        return Math.clamp(Math.min(cores / 2, bytes / BYTES_PER_LOOP), 1, 256);
+    }
+
+    /** Each thread may write one large record after it has checked for space, and small ones without a check. */
+    public int appenders() {
+        return 2 * (eventLoops + OTHER_APPENDERS);
+    }
+
+    /** The size of the log's ring, a power of two. */
+    public int ringBytes() {
+        long least = Math.max(config.persistence().ringBytes(), 2L * appenders() * INLINE_RECORD_BYTES_MAX);
+        return Math.toIntExact(Long.highestOneBit(least - 1) << 1);
+    }
+
+    private long logBytes() {
+        if (!config.persistence().enabled()) {
+            return 0;
+        }
+        return config.cluster().enabled() ? 2L * ringBytes() + MEMBER_BYTES : ringBytes();
+    }
+
+    /** @throws ConfigException if the buffers of the log do not fit */
+    public void ensureLogFits() {
+        if (logBytes() >= bytes) {
+            throw new ConfigException(List.of("the log needs " + (logBytes() >> 20) + " MB of the " + (bytes >> 20)
+                    + " MB that it shares with socket buffers; "
+                    + (config.cluster().enabled() ? "give a member of a cluster at least 512 MB, " : "")
+                    + "raise -XX:MaxDirectMemorySize, or lower persistence.ring_bytes"));
+        }
+    }
+
+    /** Whether the event loops can take more than half of what the log leaves. */
+    public boolean hasTooManyLoops() {
+        return eventLoops > 1 && eventLoops * LOOP_OWN_BYTES > (bytes - logBytes()) / 2;
+    }
+
+    /** What the log and the event loops leave for connections. */
+    private long connectionBytes() {
+        long left = bytes - logBytes();
+        return Math.max(left / 2, left - eventLoops * LOOP_OWN_BYTES);
+    }
+
+    /** The buffer budget of all connections of the Redis protocol. */
+    public long respBytes() {
+        return fitted(config.resp().buffersBytesMax(), Math.max(RESP_BYTES, spareBytes() / 2));
+    }
+
+    /** The buffer budget of all WebSockets. */
+    public long webSocketBytes() {
+        long derived = Math.min(Math.max(WEBSOCKET_BYTES, spareBytes() / 4), connectionBytes() / 2);
+        return fitted(config.websocket().buffersBytesMax(), derived);
+    }
+
+    /** The buffer budget of the server-sent events of one event loop. */
+    public long sseLoopBytes() {
+        return Math.min(SSE_LOOP_BYTES, connectionBytes() / 4 / eventLoops);
+    }
+
+    /** Without the launcher the direct memory is as large as the heap, which may be more than the stored data leaves. */
+    private long spareBytes() {
+        return Math.min(bytes, containerBytes / 16);
+    }
+
+    private long fitted(long configured, long derived) {
+        return Math.min(configured == 0 ? derived : configured, connectionBytes() / 4 * 3);
+    }
+}
