@@ -48,10 +48,9 @@ public record RespConfig(
         long pubsubBufferBytesMax,
 
         @Setting(
-                value = "128mb",
-                range = "1mb..64gb",
+                value = "0", range = "0..64gb",
                 about = "Size of the buffers of all connections; from three quarters of it, large requests and replies"
-                        + " wait.")
+                        + " wait. 0: derived from the direct memory.")
         long buffersBytesMax,
 
         @Setting(

@@ -165,6 +165,8 @@ public final class Access extends ShardHolder {
         if (writeTo(index, stamped, sink).applied()) {
             changes++;
             hasChanged |= type != OperationType.QUEUE_CONFIGURE && type != OperationType.ROOM_CONFIGURE;
+        } else if (outcome.rejection() == ErrorCode.INVALID_ARGUMENT) {
+            session.ensureNotReused(stamped, this);
         }
         return outcome;
     }

@@ -19,7 +19,10 @@ final class ConnectionBuffers {
     /** Connections with less than this do not wait when the buffers of all connections are full. */
     static final int SPARED_BYTES = 16 * 1024;
 
-    private final Channel channel;
+    /** The largest request or queued transaction, as a multiple of the budget. It protects a small container. */
+private static final int REQUEST_BUDGETS_MAX = 3;
+
+private final Channel channel;
     private final RespSettings settings;
     private final BufferBudget budget;
     private final Node node;
@@ -64,7 +67,7 @@ final class ConnectionBuffers {
      * Updates the budget of all connections.
      *
      * @param arriving the size of an incomplete request
-     * @throws BufferLimitException if that alone exceeds the budget
+     * @throws BufferLimitException if that alone is too large
      */
     void account(@Nullable HeldOutput held, long arriving) {
         long now = unsentBytes() + gatheredBytes + arriving;
@@ -78,7 +81,7 @@ final class ConnectionBuffers {
         }
         bytes = now;
         budget.changed(more);
-        if (more > 0 && arriving > Math.max(SPARED_BYTES, settings.buffersBytesMax())) {
+        if (more > 0 && arriving > Math.max(SPARED_BYTES, REQUEST_BUDGETS_MAX * settings.buffersBytesMax())) {
             throw new BufferLimitException("resp.buffers_bytes_max");
         }
     }
