@@ -48,15 +48,20 @@ public final class Channels {
         synchronized (this) {
             started = true;
         }
-        wakeAll();
+        // Restoring a queue needs memory, and log analysis must also start without it.
+        wakeLanes();
     }
 
     /** Should be called regularly: a queue can have been unavailable, or its project can have been restored. */
     public void wakeAll() {
+        wakeLanes();
+        catalogue.list(Channel.KIND).forEach(channel -> restoreQueue(channel.project(), channel.id()));
+    }
+
+    private void wakeLanes() {
         catalogue
                 .list(Channel.KIND)
                 .forEach(channel -> lane(channel.project(), channel.id()).wake());
-        catalogue.list(Channel.KIND).forEach(channel -> restoreQueue(channel.project(), channel.id()));
     }
 
     public synchronized void stop() {
@@ -107,7 +112,6 @@ public final class Channels {
     }
 
     Channel find(String project, String id) {
-        restoreQueue(project, id);
         return catalogue
                 .find(Channel.KIND, catalogue.project(project).id(), id)
                 .orElseThrow(() ->
@@ -149,8 +153,12 @@ public final class Channels {
         synchronized (this) {
             Optional.ofNullable(lanes.remove(channel.queue())).ifPresent(Lane::close);
         }
-        ProjectRooms.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(channel.queue()));
-        catalogue.remove(Channel.KIND, channel.project(), channel.id());
+        // Between the two steps, restoreQueue would create a queue that nothing deletes.
+        var _ = catalogue.exclusively(() -> {
+            ProjectRooms.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(channel.queue()));
+            catalogue.remove(Channel.KIND, channel.project(), channel.id());
+            return true;
+        });
     }
 
     /** A closed one if this server does not deliver. */

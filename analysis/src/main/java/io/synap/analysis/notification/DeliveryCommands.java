@@ -101,7 +101,9 @@ final class DeliveryCommands {
     }
 
     private Channel named(Request request) {
-        return channels.find(request.project(), request.text("id"));
+        Channel channel = channels.find(request.project(), request.text("id"));
+        channels.restoreQueue(channel.project(), channel.id());
+        return channel;
     }
 
     private Reply test(Channel channel) throws InterruptedIOException {

@@ -3,6 +3,7 @@ package io.synap.server.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.analysis.LogAnalysis;
 import io.synap.analysis.job.Jobs;
 import io.synap.server.Eventually;
 import io.synap.server.lifecycle.TestServer;
@@ -17,14 +18,7 @@ class FullMemoryTest {
             service.stop();
             String type = "/api/v1/jobs/HEALTH_CHECK";
             String id = server.post(type + "/run", "").ok().path("id").asText();
-            int keys = 0;
-            for (int bytes = 500_000; bytes > 0; bytes /= 10) {
-                while (server.send("PUT", "/api/v1/kv/" + keys, "x".repeat(bytes))
-                                .status()
-                        != 507) {
-                    keys++;
-                }
-            }
+            fill(server);
 
             service.start();
             Eventually.untilAskingRarely(() -> server.client()
@@ -42,6 +36,34 @@ class FullMemoryTest {
                     () -> server.get("/api/v1/jobs/runs/" + id).text().contains("completed"));
             JsonNode run = server.get("/api/v1/jobs/runs/" + id).ok();
             assertThat(run.path("attempts").asInt()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void aChannelWithoutItsQueuePreventsNeitherTheStartNorItsDeletion() {
+        try (LogServer server = LogServer.start("memory.max=16mb")) {
+            String channels = "/api/v1/projects/shop/alerts/channels";
+            server.post("/api/v1/projects", "{\"id\":\"shop\"}").ok();
+            server.post(channels, "{\"id\":\"ops\",\"type\":\"room\",\"room\":\"alerts\"}")
+                    .ok();
+            LogAnalysis analysis = TestServer.logs(server.server()).analysis();
+            analysis.stop();
+            server.client().queues().blocking().forceDelete("{logs}:notifications:shop:ops");
+            fill(server);
+
+            analysis.start();
+
+            assertThat(server.delete(channels + "/ops").ok().path("deleted").asBoolean())
+                    .isTrue();
+        }
+    }
+
+    private static void fill(LogServer server) {
+        int keys = 0;
+        for (int bytes = 500_000; bytes > 0; bytes /= 10) {
+            while (server.send("PUT", "/api/v1/kv/" + keys, "x".repeat(bytes)).status() != 507) {
+                keys++;
+            }
         }
     }
 
