@@ -7,15 +7,14 @@ import java.util.Optional;
  * A page of queue names, ordered by name. Immutable.
  *
  * @param cursor where the next page starts; empty for the last page
- * @param internal those of the names whose queues the server has created
  */
-public record QueuePage(List<String> names, Optional<String> cursor, List<String> internal) {
+public record QueuePage(List<String> names, Optional<String> cursor) {
     public QueuePage {
         names = List.copyOf(names);
-        internal = List.copyOf(internal);
     }
 
-    public QueuePage(List<String> names, Optional<String> cursor) {
-        this(names, cursor, List.of());
+    /** Those of the names that are internal queues of the server. */
+    public List<String> internal() {
+        return names.stream().filter(name -> name.startsWith("{logs}:")).toList();
     }
 }

@@ -123,17 +123,11 @@ public final class Queues<T> {
 
     private static QueuePage page(WireValue payload) {
         Value answer = payload.tree();
-        return new QueuePage(
-                names(answer.get("queues")), answer.get("cursor").textIfAny(), names(answer.get("internal")));
-    }
-
-    private static List<String> names(Value list) {
-        return list.isNull()
-                ? List.of()
-                : list.elements().stream()
-                        .filter(each -> each instanceof Value.Text)
-                        .map(Value::text)
-                        .toList();
+        List<String> names = answer.get("queues").elements().stream()
+                .filter(each -> each instanceof Value.Text)
+                .map(Value::text)
+                .toList();
+        return new QueuePage(names, answer.get("cursor").textIfAny());
     }
 
     /** Returns the number of messages, dead letters not counted. */

@@ -9,16 +9,15 @@ import java.util.Optional;
  * @param receipt identifies this delivery until its lease ends
  * @param deliveryCount how often the event was delivered, this delivery included
  * @param leaseDeadline when the lease ends and the event is delivered again; empty if there is no lease
- * @param redelivered whether the event was delivered before, also if that delivery was released
  */
-public record GroupDelivery<T>(
-        RoomEvent<T> event, String receipt, int deliveryCount, Optional<Instant> leaseDeadline, boolean redelivered) {
-    public GroupDelivery(RoomEvent<T> event, String receipt, int deliveryCount, Optional<Instant> leaseDeadline) {
-        this(event, receipt, deliveryCount, leaseDeadline, deliveryCount > 1);
-    }
-
+public record GroupDelivery<T>(RoomEvent<T> event, String receipt, int deliveryCount, Optional<Instant> leaseDeadline) {
     /** The event's data; throws an exception if it has none. */
     public T value() {
         return event.value();
+    }
+
+    /** Whether the event was delivered before, also if that delivery was released. */
+    public boolean redelivered() {
+        return deliveryCount > 1 || event.metadata() instanceof RedeliveredMetadata;
     }
 }

@@ -15,7 +15,6 @@ import java.util.Optional;
  * @param lastStreamId the stream id of the newest event, 0-0 if the room never had one
  * @param bytes the size of the events, as retention counts it
  * @param entriesAdded the number of all events ever added
- * @param internal whether the server keeps its own data in it
  */
 public record RoomInfo(
         String room,
@@ -28,33 +27,10 @@ public record RoomInfo(
         long entriesAdded,
         Instant created,
         Optional<Instant> oldest,
-        RoomSettings settings,
-        boolean internal) {
-    public RoomInfo(
-            String room,
-            long epoch,
-            long length,
-            long firstOffset,
-            long nextOffset,
-            String lastStreamId,
-            long bytes,
-            long entriesAdded,
-            Instant created,
-            Optional<Instant> oldest,
-            RoomSettings settings) {
-        this(
-                room,
-                epoch,
-                length,
-                firstOffset,
-                nextOffset,
-                lastStreamId,
-                bytes,
-                entriesAdded,
-                created,
-                oldest,
-                settings,
-                false);
+        RoomSettings settings) {
+    /** Whether its name is reserved for the server's own data. An audit log with another name is not recognized. */
+    public boolean internal() {
+        return room.startsWith("{logs}:") || room.startsWith("synap-audit");
     }
 
     static RoomInfo read(Value value) {
@@ -69,8 +45,7 @@ public record RoomInfo(
                 value.get("entries_added").integer(),
                 Values.time(value.get("created_at")),
                 Values.timeIfAny(value.get("oldest_event_at")),
-                settings(value),
-                !value.get("internal").isNull());
+                settings(value));
     }
 
     static RoomSettings settings(Value value) {

@@ -144,11 +144,7 @@ public final class SharedGroup<T> {
             GroupDelivery<byte[]> raw = delivery(each);
             try {
                 readable.add(new GroupDelivery<>(
-                        events.read(raw.event()),
-                        raw.receipt(),
-                        raw.deliveryCount(),
-                        raw.leaseDeadline(),
-                        raw.redelivered()));
+                        events.read(raw.event()), raw.receipt(), raw.deliveryCount(), raw.leaseDeadline()));
             } catch (SynapClientException reason) {
                 // If this fails, the event is delivered again and is rejected then.
                 var _ = rejectAll(List.of(raw.receipt()), EventNack.shortened(reason.toString()));
@@ -159,14 +155,11 @@ public final class SharedGroup<T> {
     }
 
     private static GroupDelivery<byte[]> delivery(Value value) {
-        int count = Math.toIntExact(value.get("delivery_count").integer());
-        Value redelivered = value.get("redelivered");
         return new GroupDelivery<>(
-                RAW.read(value),
+                RedeliveredMetadata.mark(RAW.read(value), value),
                 value.get("receipt").text(),
-                count,
-                Values.timeIfAny(value.get("lease_ends_at")),
-                redelivered.isNull() ? count > 1 : redelivered.flag());
+                Math.toIntExact(value.get("delivery_count").integer()),
+                Values.timeIfAny(value.get("lease_ends_at")));
     }
 
     /**

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.Nack;
+import io.synap.client.room.BlockingSharedGroup;
+import io.synap.client.room.GroupDelivery;
+import io.synap.client.room.NewEvent;
 import io.synap.server.logs.LogServer;
 import io.synap.server.mcp.McpClient;
 import io.synap.server.process.RespClient;
@@ -75,5 +78,28 @@ final class RedeliveryTest {
         assertThat(server.post(room + "/groups/g/receive", "{\"consumer\":\"c\",\"no_ack\":true}")
                         .text())
                 .contains(AGAIN);
+    }
+
+    @Test
+    void theJavaClientMarksAReleasedEventWithoutAFurtherRecordComponent() {
+        LogServer server = LogServer.shared();
+        String name = LogServer.newId();
+        String room = "/api/v1/streams/" + name;
+        server.send("PUT", room, "{}").ok();
+        server.send("PUT", room + "/groups/g", "{}").ok();
+        server.client().rooms().blocking().publish(name, NewEvent.of("x"));
+        BlockingSharedGroup<String> group =
+                server.client().rooms().group(name, "g").blocking();
+
+        GroupDelivery<String> first = group.receive("c", 1, Duration.ZERO).getFirst();
+        server.post(room + "/groups/g/nack", "{\"receipts\":[\"0\"],\"release\":true}")
+                .ok();
+        GroupDelivery<String> again = group.receive("c", 1, Duration.ZERO).getFirst();
+
+        assertThat(first.redelivered()).isFalse();
+        assertThat(again.redelivered()).isTrue();
+        assertThat(again.event()).isEqualTo(first.event());
+        assertThat(again instanceof GroupDelivery<String>(var _, var _, int count, var _) && count == 1)
+                .isTrue();
     }
 }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.queue.BlockingQueues;
+import io.synap.client.queue.QueuePage;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.RoomInfo;
 import io.synap.server.Eventually;
@@ -141,6 +142,11 @@ final class InternalResourcesTest {
                                         + "','payload':'x'}}]}")
                         .text())
                 .contains(missing);
+        assertThat(ask(operator, "POST", "queue/" + queue + "/publish", "{'payload':[1]}")
+                        .text())
+                .contains(missing);
+        assertThat(ask(operator, "GET", "queue/" + queue + "/consume/c", "").status())
+                .isEqualTo(403);
         assertThat(mcp(operator).error("queue_publish", "queue", queue, "payload", "x"))
                 .contains(missing);
         try (SynapClient client =
@@ -193,7 +199,11 @@ final class InternalResourcesTest {
                         .toString())
                 .contains("{logs}:catalogue")
                 .doesNotContain("\"alerts\"");
-        assertThat(server.client().queues().blocking().list().internal()).contains(CHANNEL);
+        QueuePage page = server.client().queues().blocking().list();
+        assertThat(page.internal()).contains(CHANNEL);
+        // Record patterns of applications list all components.
+        assertThat(QueuePage.class.getRecordComponents()).hasSize(2);
+        assertThat(RoomInfo.class.getRecordComponents()).hasSize(11);
         assertThat(server.client().rooms().blocking().list("{logs}:"))
                 .isNotEmpty()
                 .allMatch(RoomInfo::internal);
