@@ -24,6 +24,7 @@ import io.synap.server.logs.LogServer;
 import io.synap.server.shards.JsonSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
@@ -81,6 +82,24 @@ class ConnectHookTest {
             }
         }
         assertThat(BACKEND.calls("connect", user)).hasSize(1);
+    }
+
+    @Test
+    void wildcardOfTheBackendMatchesNoInternalNameAlsoWithAnUnlimitedToken() throws Exception {
+        BACKEND.on("connect", user, 200, "{'permissions':[{'resource':'*','actions':['read','write']}]}");
+        String request = "{'username':'" + user + "','permissions':[{'resource':'*','action':'all'}]}";
+        String token = admin("POST", "/auth/tokens", request).path("token").asText();
+        try (JsonSocket socket = new JsonSocket(HTTP, SERVER.port(), "/ws", token)) {
+            assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isEqualTo("ok");
+            for (String queue : List.of("{logs}:notifications:shop:ops", "{logs}:jobs:HEALTH_CHECK")) {
+                assertThat(code(socket.ask("queue.publish", "{'queue':'" + queue + "','payload':'x'}")))
+                        .isEqualTo("NO_PERMISSION");
+                assertThat(code(socket.ask("queue.subscribe", "{'queue':'" + queue + "'}")))
+                        .isEqualTo("NO_PERMISSION");
+            }
+            assertThat(code(socket.ask("stream.read", "{'room':'{logs}:catalogue'}")))
+                    .isEqualTo("NO_PERMISSION");
+        }
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.replication.clock.KeptTime;
+import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import java.io.IOException;
 import java.net.URI;
@@ -105,6 +106,19 @@ class ReleasedTest {
             }
         }
         assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void aWaitingJobThatWasStoredWithoutItsMessageIdGetsIt() throws Exception {
+        SynapServer server = open(resources().resolve("11f8138"), "data-closed");
+        try {
+            Eventually.holds(() -> client.ask(server, "GET /api/v1/jobs/runs/report:march")
+                    .path("message_id")
+                    .asText()
+                    .equals("1"));
+        } finally {
+            server.close();
+        }
     }
 
     /** With -Dsynap.release=NAME the record is kept, as that of a released version. */
