@@ -60,7 +60,7 @@ class DeployedClusterTest {
             mkdir tls
             openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=synap \
             -addext subjectAltName=IP:$1 -keyout tls/tls.key -out tls/tls.crt
-            cp tls/tls.crt tls/ca.crt
+            printf %s "$(cat tls/tls.crt)" >tls/ca.crt # without the last newline
             for member in 0 1 2; do "$0" tls "$@"; cp -r tls tls$member; done
             """;
         String script = DOCKER.resolve("certificate").toAbsolutePath().toString();
