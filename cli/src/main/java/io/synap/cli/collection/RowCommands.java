@@ -23,6 +23,11 @@ public final class RowCommands {
     private static final Set<FieldType> REPEATED =
             EnumSet.of(FieldType.KEYS, FieldType.VALUES, FieldType.OCTETS, FieldType.PAIRS);
 
+    /** The ranges of bitmaps count bytes, as in Redis. The server's default is bits. */
+    private static final Parameter<String> BITMAP_UNIT = Parameter.choice(
+                    "--unit UNIT", "unit", "One of byte, bit. Default: byte.", "byte", "bit")
+            .withDefault("byte");
+
     private RowCommands() {}
 
     /** Adds a group for each family. */
@@ -90,6 +95,8 @@ public final class RowCommands {
                 restTaken = true;
             } else if (field.required() && !REPEATED.contains(field.type())) {
                 command.with(parameter(label, field));
+            } else if (row.name().startsWith("bitmap.") && field.name().equals("unit")) {
+                command.with(BITMAP_UNIT);
             } else {
                 String option =
                         "--" + field.name().replace('_', '-') + (field.type() == FieldType.FLAG ? "" : " " + label);

@@ -247,6 +247,15 @@ class OneKeySpaceTest {
     }
 
     @Test
+    void aZeroFollowsABitmapIfTheRangeHasNoEnd() throws Exception {
+        call("BITFIELD full SET u16 0 65535");
+        for (String range : List.of("", "&start=0", "&start=1&unit=byte")) {
+            assertThat(http("GET /bitmap/full/bitpos?value=0" + range).toString())
+                    .contains("\"position\":16");
+        }
+    }
+
+    @Test
     void bitmapRangesCountBitsExceptOnTheRestRoute() throws Exception {
         call("SETBIT days 4 1");
         call("SETBIT days 20 1");

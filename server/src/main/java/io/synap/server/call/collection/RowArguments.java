@@ -47,10 +47,22 @@ final class RowArguments {
         for (List<Part> parts : row.steps()) {
             List<byte[]> step = new ArrayList<>();
             add(parts, step);
+            if (row.redisName().equals("BITPOS") && hasOpenEnd()) {
+                step.subList(step.size() - 2, step.size()).clear();
+            }
             if (!step.isEmpty()) {
                 steps.add(step);
             }
         }
+    }
+
+    /** Whether BITPOS needs neither its end nor its unit. Only without them does it find the 0 that follows a value. */
+    private boolean hasOpenEnd() {
+        return !payload.has("end") && (payload.has("unit") ? isEqual("unit", "byte") : isEqual("start", "0"));
+    }
+
+    private boolean isEqual(String field, String text) {
+        return of(field).stream().anyMatch(each -> new String(each, StandardCharsets.US_ASCII).equalsIgnoreCase(text));
     }
 
     List<List<byte[]>> steps() {

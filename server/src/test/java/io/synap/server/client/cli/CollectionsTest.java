@@ -181,4 +181,19 @@ class CollectionsTest {
                     .contains("43");
         }
     }
+
+    @Test
+    void bitmapRangesOfTheCommandLineCountBytes() {
+        try (ScriptedLine shell = new ScriptedLine(server.port())) {
+            shell.run("bitmap setbit none 15 0", "");
+            shell.run("bitmap bitop not full none", "");
+            assertThat(shell.run("bitmap bitcount full --start 1", "")).isEqualToIgnoringWhitespace("8");
+            assertThat(shell.run("bitmap bitcount full --start 1 --unit bit", ""))
+                    .isEqualToIgnoringWhitespace("15");
+            assertThat(shell.run("bitmap bitpos full 1 --start 1 -o json", "")).contains("\"position\":8");
+            assertThat(shell.run("bitmap bitpos full 0 -o json", "")).contains("\"position\":16");
+            assertThat(shell.run("bitmap bitpos full 0 --start 1 -o json", "")).contains("\"position\":16");
+            assertThat(shell.run("bitmap bitpos full 0 --end 1 -o json", "")).contains("\"position\":null");
+        }
+    }
 }
