@@ -15,6 +15,10 @@ final class Account {
         this.sum = sum;
     }
 
+    long bytes() {
+        return bytes;
+    }
+
     void add(long delta) {
         bytes += delta;
         sum.add(delta);

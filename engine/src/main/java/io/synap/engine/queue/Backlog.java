@@ -294,6 +294,10 @@ final class Backlog implements QueueMemory.Remains {
         becameReady = false;
     }
 
+    long usedBytes() {
+        return account.bytes();
+    }
+
     /** Subtracts the content from the account; it is freed later. */
     void close() {
         account.close();

@@ -96,6 +96,10 @@ final class DeadLetters implements QueueMemory.Remains {
         return true;
     }
 
+    long usedBytes() {
+        return account.bytes();
+    }
+
     /** Subtracts the content from the account; it is freed later. */
     void close() {
         account.close();

@@ -184,6 +184,10 @@ final class Deduplication implements QueueMemory.Remains, PagedIndex.Tenant {
         return digest;
     }
 
+    long usedBytes() {
+        return account.bytes();
+    }
+
     /** Subtracts the content from the account; it is freed later. */
     void close() {
         account.close();

@@ -123,6 +123,11 @@ public final class Queue extends ImageUnit implements Named {
         return backlog.bytes();
     }
 
+    /** The logical bytes of its messages, dead letters and indexes. */
+    public long usedBytes() {
+        return backlog.usedBytes() + letters.usedBytes() + dedup.usedBytes();
+    }
+
     /** When the oldest message that can be received was published, in milliseconds since 1970; 0 if there is none. */
     public long oldestReadyMillis() {
         long oldest = backlog.ready().oldest();

@@ -24,24 +24,22 @@ final class KeyIndex {
 
     /** The offset of another event in the room with the same key as this one; -1 if there is none. */
     long findOther(Room room, long event) {
-        long hash = hashOf(event);
-        long own = Event.offset(event);
+        return find(room, keyOf(event), Event.offset(event));
+    }
+
+    /** The offset of the event with the key that the cursor is at, other than {@code own}; -1 if there is none. */
+    long find(Room room, FieldCursor key, long own) {
+        long hash = key.valueHash(seed);
         long from = 0;
         while (offsets.seek(hash, from, item) && item.major == hash) {
             long offset = item.minor;
             long other = offset == own ? 0 : room.event(offset);
-            if (other != 0 && sameKey(event, other)) {
+            if (other != 0 && otherCursor.of(other).seek(EventFields.KEY) && key.sameValue(otherCursor)) {
                 return offset;
             }
             from = offset + 1;
         }
         return -1;
-    }
-
-    private boolean sameKey(long event, long other) {
-        return cursor.of(event).seek(EventFields.KEY)
-                && otherCursor.of(other).seek(EventFields.KEY)
-                && cursor.sameValue(otherCursor);
     }
 
     void add(long event) {
@@ -62,9 +60,13 @@ final class KeyIndex {
     }
 
     private long hashOf(long event) {
+        return keyOf(event).valueHash(seed);
+    }
+
+    private FieldCursor keyOf(long event) {
         if (!cursor.of(event).seek(EventFields.KEY)) {
             throw new IllegalStateException("an event without a key");
         }
-        return cursor.valueHash(seed);
+        return cursor;
     }
 }

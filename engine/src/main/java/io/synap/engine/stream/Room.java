@@ -141,6 +141,12 @@ public final class Room extends RoomChunks implements Named {
         return groups;
     }
 
+    /** Whether a group protects some of its events from retention. */
+    public boolean hasProtectedEvents() {
+        RoomGroups present = groups;
+        return present != null && (present.protectedOffset() < nextOffset || present.nextProtectedDead(0) >= 0);
+    }
+
     /** The offset of the oldest event; {@link #nextOffset} if there is none. */
     public long firstOffset() {
         return chunkCount() == 0 ? nextOffset : Event.offset(chunk(0).firstEvent());

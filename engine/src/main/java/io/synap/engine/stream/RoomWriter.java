@@ -174,6 +174,20 @@ final class RoomWriter {
                 : adding - retention.freedBy(room, count - replacing, adding);
     }
 
+    /** The fields of the event of an append; null if it has several. */
+    @Nullable
+    FieldCursor singleEvent(long operation, long now) {
+        var _ = body.of(operation).getByte();
+        retention.read(body);
+        if (body.getInt() != 1) {
+            return null;
+        }
+        var _ = nextId.take(body, now);
+        var _ = body.getInt();
+        long fields = body.bytes();
+        return cursor.of(fields, body.bytesLength());
+    }
+
     /** The maximum size of the events in the rest of the body, with their chunks and index items. */
     private long bytesMax(int count, boolean keyed, long now) {
         long bytes = 0;

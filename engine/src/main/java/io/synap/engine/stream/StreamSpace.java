@@ -13,6 +13,7 @@ import io.synap.protocol.memory.Memory;
 import io.synap.protocol.operation.BodyReader;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.EventFields;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.state.Sample;
 import java.util.ArrayDeque;
@@ -203,6 +204,20 @@ public final class StreamSpace implements Family {
                         : 0;
             default -> groups.growth(operation);
         };
+    }
+
+    /** The size of the event that an append of a single event would replace by compaction; 0 if there is none. */
+    public long replacedBytes(Room room, long append, long now) {
+        KeyIndex keys = room.keys;
+        FieldCursor fields = writer.singleEvent(append, now);
+        long offset = keys != null && fields != null && fields.seek(EventFields.KEY) ? keys.find(room, fields, -1) : -1;
+        return offset < 0 ? 0 : Event.bytes(room.event(offset));
+    }
+
+    /** Whether an append has a single event, and that lacks the field with this code. */
+    public boolean lacksField(long append, int code, long now) {
+        FieldCursor fields = writer.singleEvent(append, now);
+        return fields != null && !fields.seek(code);
     }
 
     @Override
