@@ -41,6 +41,7 @@ import io.synap.analysis.shipper.Shippers;
 import io.synap.analysis.source.Network;
 import io.synap.analysis.source.SourceCommands;
 import io.synap.analysis.source.Sources;
+import io.synap.analysis.store.Capacity;
 import io.synap.analysis.store.Catalogue;
 import io.synap.analysis.store.LogCounters;
 import io.synap.analysis.store.LogSettings;
@@ -82,6 +83,7 @@ public final class LogAnalysis implements AutoCloseable {
     public LogAnalysis(
             SynapClient client,
             LogSettings settings,
+            Capacity capacity,
             Network network,
             Outside outside,
             Reports reports,
@@ -89,7 +91,7 @@ public final class LogAnalysis implements AutoCloseable {
             ServerFigures figures,
             LogCounters counters,
             Clock clock) {
-        store = new LogStore(client, new Catalogue(client), settings, counters, clock);
+        store = new LogStore(client, new Catalogue(client), settings, capacity, counters, clock);
         index = new LogIndex(store);
         sources = new Sources(store, network);
         snapshots = new Snapshots(store);
@@ -222,7 +224,12 @@ public final class LogAnalysis implements AutoCloseable {
     public synchronized void start() {
         if (worker == null) {
             LogSettings settings = store.settings();
-            worker = new Worker(store.client(), settings.workerThreads(), settings.memoryBytesMax(), store.counters());
+            worker = new Worker(
+                    store.client(),
+                    settings.workerThreads(),
+                    settings.memoryBytesMax(),
+                    store.capacity(),
+                    store.counters());
         }
         analyses.start();
         sources.start();

@@ -28,7 +28,7 @@ final class Records {
         void read(Found record) throws E;
     }
 
-    private static final int PAGE_EVENTS = 16;
+    private static final int PAGE_EVENTS = 4;
     private static final int STARTS_MAX = 10;
     private static final long ALL = Long.MAX_VALUE;
 

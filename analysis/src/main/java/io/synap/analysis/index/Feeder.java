@@ -264,7 +264,7 @@ final class Feeder implements AutoCloseable {
     }
 
     private IndexFiles open() throws IOException {
-        IndexFiles open = new IndexFiles(folder());
+        IndexFiles open = new IndexFiles(folder(), store.settings().heapBytesMax());
         files = open;
         boolean hadRecords = committedNanos != 0
                 || behind.values().stream()

@@ -43,6 +43,7 @@ final class IndexFiles implements Closeable {
 
     final Map<String, Position> positions = new HashMap<>();
 
+    private final double bufferMegabytes;
     private final Directory directory;
     private final IndexWriter writer;
     private final Documents documents = new Documents();
@@ -63,7 +64,8 @@ final class IndexFiles implements Closeable {
      *
      * @throws Damaged if it must be deleted
      */
-    IndexFiles(Path folder) throws IOException {
+    IndexFiles(Path folder, long heapBytes) throws IOException {
+        bufferMegabytes = Math.min(BUFFER_MEGABYTES, heapBytes / 8.0 / (1 << 20));
         LUCENE.setLevel(java.util.logging.Level.SEVERE);
         directory = FSDirectory.open(folder);
         IndexWriter opened = null;
@@ -107,7 +109,7 @@ final class IndexFiles implements Closeable {
         }
     }
 
-    private static IndexWriterConfig config() {
+    private IndexWriterConfig config() {
         // It merges only neighbours, so the documents stay in the order of their receipt, which is nearly that of their
         // times.
         LogDocMergePolicy policy = new LogDocMergePolicy();
@@ -120,7 +122,7 @@ final class IndexFiles implements Closeable {
         };
         merges.setMaxMergesAndThreads(4, 1);
         return new IndexWriterConfig()
-                .setRAMBufferSizeMB(BUFFER_MEGABYTES)
+                .setRAMBufferSizeMB(bufferMegabytes)
                 .setMergePolicy(policy)
                 .setMergeScheduler(merges)
                 .setMaxFullFlushMergeWaitMillis(0)

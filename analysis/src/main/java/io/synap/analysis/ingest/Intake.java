@@ -36,6 +36,9 @@ public final class Intake {
     /** One command appends them. */
     private static final int BATCHES_MAX = 1000;
 
+    /** The commits of other projects free capacity too. */
+    private static final Duration RECHECK = Duration.ofMillis(200);
+
     private static final Set<String> FILE_PROTOCOLS = Set.of("upload", "file");
 
     private final LogStore store;
@@ -115,7 +118,8 @@ public final class Intake {
 
     /** Whether the worker is so far behind that nothing should be appended. */
     public boolean isBacklogFull() {
-        boolean isFull = rooms.backlog().bytes() > store.settings().backlogBytesMax();
+        boolean isFull = rooms.backlog().bytes() > store.settings().backlogBytesMax()
+                || store.capacity().freeBytes(rooms.input()) <= 0;
         if (isFull) {
             store.counters().throttled.increment();
         }
@@ -134,10 +138,12 @@ public final class Intake {
             if (!left.isPositive()) {
                 throw new SynapException(
                         ErrorCode.TOO_MANY_REQUESTS,
-                        "the project has more unprocessed lines than logs.backlog_bytes_max allows; retry later");
+                        "the project has more unprocessed lines than logs.backlog_bytes_max or its share of"
+                                + " logs.stored_bytes_max allows; retry later");
             }
             long first = rooms.backlog().firstOffset();
-            var _ = rooms.awaitCheckpoint(each -> each.inputOffset() > first, left);
+            var _ = rooms.awaitCheckpoint(
+                    each -> each.inputOffset() > first, left.compareTo(RECHECK) < 0 ? left : RECHECK);
         }
     }
 

@@ -5,61 +5,29 @@ import io.synap.analysis.notification.Webhooks;
 import io.synap.analysis.store.Json;
 import io.synap.analysis.store.LogStore;
 import io.synap.analysis.store.Sha256;
-import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.StoredMessage;
-import io.synap.client.work.Worker;
-import io.synap.client.work.WorkerListener;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
-import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Executes webhooks and built-in jobs, with a worker of the client for each type. Thread-safe. */
+/** Executes webhooks and built-in jobs. Thread-safe. */
 final class Handlers {
-    private static final Logger LOG = LoggerFactory.getLogger(Handlers.class);
-    private static final Duration FULL_PAUSE = Duration.ofSeconds(1);
-    /** The worker renews the lease of a job for so long. */
-    private static final Duration LEASE_MAX = TypeCommands.TIMEOUT_MAX;
 
-    private static final WorkerListener FAILURES = new WorkerListener() {
-        @Override
-        public void handlerFailed(List<?> items, Throwable reason) {
-            // The queue has the error for the history. A defect also needs its stack trace.
-            if (!(reason instanceof IOException
-                    || reason instanceof SynapException
-                    || reason instanceof SynapClientException
-                    || reason instanceof InterruptedException)) {
-                LOG.warn("a job has failed", reason);
-            }
-        }
-    };
+    private static final Duration FULL_PAUSE = Duration.ofSeconds(1);
 
     private final LogStore store;
     private final Ledger ledger;
     private final Runs runs;
     private final Chores chores;
     private final Webhooks webhooks;
-
-    private volatile CountDownLatch stopped = new CountDownLatch(0);
-
-    // Guarded by this.
-    private final Map<String, Serving> workers = new HashMap<>();
-    private boolean started;
-
-    private record Serving(int concurrency, Worker worker) {}
 
     Handlers(LogStore store, Ledger ledger, Runs runs, Chores chores, Webhooks webhooks) {
         this.store = store;
@@ -69,48 +37,7 @@ final class Handlers {
         this.webhooks = webhooks;
     }
 
-    synchronized void start() {
-        stopped = started ? stopped : new CountDownLatch(1);
-        started = true;
-    }
-
-    /** Attempts that run are broken off, and are repeated later. */
-    synchronized void stop() {
-        serve(List.of());
-        started = false;
-        stopped.countDown();
-    }
-
-    /** Has workers for exactly those of these types that the server executes. */
-    synchronized void serve(List<JobType> types) {
-        Map<String, Integer> wanted = types.stream()
-                .filter(type -> started && type.runsInServer())
-                .collect(Collectors.toMap(JobType::id, JobType::concurrency));
-        for (String id : List.copyOf(workers.keySet())) {
-            Serving serving = Objects.requireNonNull(workers.get(id));
-            if (wanted.getOrDefault(id, 0) != serving.concurrency()
-                    || !serving.worker().isRunning()) {
-                serving.worker().stop();
-                workers.remove(id);
-            }
-        }
-        wanted.forEach((id, concurrency) -> workers.computeIfAbsent(
-                id,
-                _ -> new Serving(
-                        concurrency,
-                        store.client()
-                                .queues(Codec.bytes())
-                                .worker(JobType.queue(id))
-                                .concurrency(concurrency)
-                                .prefetch(concurrency)
-                                .leaseMax(LEASE_MAX)
-                                .rejectIf(failure -> failure instanceof SynapException refused
-                                        && refused.code() == ErrorCode.JOB_REFUSED)
-                                .listener(FAILURES)
-                                .handle(delivery -> handle(id, delivery)))));
-    }
-
-    private void handle(String typeId, Delivery<byte[]> delivery) throws IOException, InterruptedException {
+    void handle(String typeId, Delivery<byte[]> delivery) throws IOException, InterruptedException {
         JobType type = ledger.with(contents -> Types.find(contents, typeId));
         Run run = whenRoom(contents -> begin(contents, type, delivery));
         // The right to publish must not be enough to make the server act.
@@ -140,9 +67,9 @@ final class Handlers {
         });
     }
 
-    /** Waits while the disk or the memory is full, for at most {@link #LEASE_MAX}. The job keeps its attempts meanwhile. */
+    /** Waits while the disk or the memory is full, for at most the longest timeout. The job keeps its attempts meanwhile. */
     private <T> T whenRoom(Function<Ledger.Contents, T> change) throws InterruptedException {
-        long deadlineNanos = System.nanoTime() + LEASE_MAX.toNanos();
+        long deadlineNanos = System.nanoTime() + TypeCommands.TIMEOUT_MAX.toNanos();
         while (true) {
             try {
                 return ledger.with(change);
@@ -152,7 +79,8 @@ final class Handlers {
                     throw refused;
                 }
             }
-            if (stopped.await(FULL_PAUSE.toMillis(), TimeUnit.MILLISECONDS)) {
+            LockSupport.parkNanos(FULL_PAUSE.toNanos());
+            if (Thread.interrupted()) {
                 throw new InterruptedException("the server does not execute jobs any more");
             }
         }

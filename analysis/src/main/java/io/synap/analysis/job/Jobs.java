@@ -46,7 +46,7 @@ public final class Jobs {
     private final Ledger ledger;
     private final Pace pace = new Pace(() -> Math.floorDiv(System.nanoTime(), 1_000_000));
     private final Watcher watcher;
-    private final Handlers workers;
+    private final Dispatcher workers;
     private final Loop watching = new Loop("history", this::watch);
     private final Loop scheduling;
     private final Map<LogCommand, Handler> handlers = new HashMap<>();
@@ -55,17 +55,14 @@ public final class Jobs {
     public Jobs(LogStore store, Outside outside, Reports reports, Parts parts) {
         this.store = store;
         ledger = new Ledger(store.client());
-        Runs runs = new Runs(store, reports, type -> {
-            if (pace.hurry(type)) {
-                watching.wake();
-            }
-        });
+        Runs runs = new Runs(store, reports, this::touched);
         watcher = new Watcher(store, runs, pace);
         Webhooks webhooks = new Webhooks(
                 new AllowedHosts("jobs.webhook_hosts", store.settings().jobs().webhookHosts(), ErrorCode.JOB_REFUSED),
                 outside,
                 store.clock());
-        workers = new Handlers(store, ledger, runs, new Chores(store, ledger, parts), webhooks);
+        workers = new Dispatcher(
+                store, runs, new Handlers(store, ledger, runs, new Chores(store, ledger, parts), webhooks));
         Scheduler scheduler = new Scheduler(store, ledger, runs);
         scheduling = new Loop("scheduler", scheduler::publishDue);
         RunCommands runCommands = new RunCommands(store, ledger, runs);
@@ -98,6 +95,13 @@ public final class Jobs {
         watching.stop();
         workers.stop();
         store.counters().jobs.waiting.clear();
+    }
+
+    private void touched(String type) {
+        workers.wake(type);
+        if (pace.hurry(type)) {
+            watching.wake();
+        }
     }
 
     private long watch() {

@@ -11,6 +11,7 @@ import io.synap.client.codec.Codec;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.room.Rooms;
@@ -108,6 +109,10 @@ final class Ledger {
         });
     }
 
+    private static SynapException leaderChanged() {
+        return new SynapException(ErrorCode.OVERLOADED, "the leader has changed; try again");
+    }
+
     private static String key(Class<?> kind, String id) {
         return KINDS.get(kind) + "/" + id;
     }
@@ -120,6 +125,7 @@ final class Ledger {
 
         private long epoch;
         private long nextOffset;
+        private String lastStreamId = "0-0";
 
         boolean isEmpty() {
             return items.isEmpty();
@@ -157,18 +163,7 @@ final class Ledger {
          * @throws SynapException OVERLOADED if another leader has written
          */
         List<Value> commit(List<? extends Item> changed, List<Job> jobs) {
-            return write(durable, changed, jobs);
-        }
-
-        /** Stores history without waiting for the disk. It is as durable as the acknowledgements that it reflects. */
-        void record(List<? extends Item> changed) {
-            var _ = write(client, changed, List.of());
-        }
-
-        private List<Value> write(SynapClient writer, List<? extends Item> changed, List<Job> jobs) {
-            if (epoch == 0) {
-                rooms.getOrCreate(ROOM, RoomSettings.unchanged().compactByKey(true));
-            }
+            createRoom();
             List<Item> all = new ArrayList<>(changed);
             ArrayNode commands = Json.MAPPER.createArrayNode();
             for (Job job : jobs) {
@@ -184,13 +179,13 @@ final class Ledger {
                     .put("event", KINDS.get(item.getClass()))
                     .put("key", key(item.getClass(), item.id()))
                     .put("data", new String(Json.write(item), UTF_8)));
-            Value answer = Caller.await(writer.command(
+            Value answer = Caller.await(durable.command(
                     "transaction.run",
                     Arguments.none()
                             .json("commands", commands.toString())
                             .object("watch_rooms", Arguments.none().integer(ROOM, nextOffset))));
             if (!answer.get("success").flag()) {
-                throw new SynapException(ErrorCode.OVERLOADED, "the leader has changed; try again");
+                throw leaderChanged();
             }
             List<Value> results = answer.get("results").elements();
             Value stored = results.getLast();
@@ -201,6 +196,32 @@ final class Ledger {
             }
             refresh();
             return results.subList(0, jobs.size());
+        }
+
+        /**
+         * Stores history without waiting for the disk. It is as durable as the acknowledgements that it reflects. It is no
+         * transaction, because full memory refuses those; its stream ids are refused if another leader has written.
+         */
+        void record(List<? extends Item> changed) {
+            List<NewEvent<byte[]>> events = new ArrayList<>();
+            for (Item item : changed) {
+                events.add(NewEvent.of(Json.write(item))
+                        .type(Objects.requireNonNull(KINDS.get(item.getClass())))
+                        .key(key(item.getClass(), item.id()))
+                        .streamId(ProjectRooms.part(lastStreamId, 0) + "-"
+                                + (ProjectRooms.part(lastStreamId, 1) + 1 + events.size())));
+            }
+            createRoom();
+            if (!ProjectRooms.unless(ErrorCode.EVENT_ID_TOO_SMALL, () -> rooms.publishAll(ROOM, events))) {
+                throw leaderChanged();
+            }
+            refresh();
+        }
+
+        private void createRoom() {
+            if (epoch == 0) {
+                rooms.getOrCreate(ROOM, RoomSettings.unchanged().compactByKey(true));
+            }
         }
 
         /** Changes a run in the copy only, with what can be found out again. */
@@ -271,6 +292,7 @@ final class Ledger {
                 }
                 epoch = room.epoch();
                 nextOffset = room.nextOffset();
+                lastStreamId = room.lastStreamId();
             });
             if (!exists) {
                 clear();

@@ -17,6 +17,7 @@ import io.synap.protocol.error.SynapException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,10 @@ final class Runs {
     private static final int OPEN_MAX = 20_000;
 
     private static final int ENDED_MAX = 10_000;
+
+    /** More than the message and the run of one tick of a schedule. */
+    private static final int SCHEDULED_BYTES_MAX = 10 << 10;
+
     private static final Duration BACKOFF_MAX = Duration.ofHours(1);
     private static final Duration DEAD_RETENTION = Duration.ofDays(30);
 
@@ -116,7 +121,28 @@ final class Runs {
                     "too many jobs wait: at most " + depthMax + " of a type (jobs.waiting_max), and " + OPEN_MAX
                             + " of all types");
         }
-        return room;
+        var _ = freeHistory(ledger);
+        long fitting = store.capacity().freeBytes(type.queue()) / SCHEDULED_BYTES_MAX;
+        if (fitting <= 0) {
+            throw new SynapException(
+                    ErrorCode.QUEUE_FULL, "jobs and dead letters fill their share of logs.stored_bytes_max");
+        }
+        return Math.min(room, fitting);
+    }
+
+    /** Removes some old runs if the ledger exceeds its share of the memory. False if it is full and has none to remove. */
+    boolean freeHistory(Ledger.Contents ledger) {
+        if (store.capacity().freeBytes(Ledger.ROOM) > 0) {
+            return true;
+        }
+        Collection<Run> longest = ledger.list(JobType.class).stream()
+                .map(type -> ledger.runs(type.id(), Ledger.Group.ENDED))
+                .max(Comparator.comparingInt(Collection::size))
+                .orElse(List.of());
+        List<Run> oldest =
+                longest.stream().limit(Math.min(BATCH_MAX, longest.size() / 2)).toList();
+        ledger.remove(oldest);
+        return !oldest.isEmpty();
     }
 
     /** Publishes jobs and stores items in one step. */

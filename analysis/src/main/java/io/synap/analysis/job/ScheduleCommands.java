@@ -153,6 +153,7 @@ final class ScheduleCommands {
                     ErrorCode.LIMIT_REACHED,
                     "a type of job has at most " + OF_TYPE_MAX + " schedules, and a server " + SCHEDULES_MAX);
         }
+        scheduler.requireCapacity(contents);
         Schedule blank =
                 Schedule.of(id, type.id(), request.text("cron"), store.clock().millis());
         return Reply.of(json(save(contents, blank, request, request.flag("paused"))));

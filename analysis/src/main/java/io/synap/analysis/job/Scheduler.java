@@ -5,6 +5,7 @@ import io.synap.analysis.command.Reports;
 import io.synap.analysis.store.Catalogue;
 import io.synap.analysis.store.LogStore;
 import io.synap.client.error.SynapClientException;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
 import java.time.Instant;
@@ -64,6 +65,14 @@ final class Scheduler {
         return contents.find(Schedule.class, id)
                 .or(() ->
                         defaults().stream().filter(each -> each.id().equals(id)).findFirst());
+    }
+
+    /** @throws SynapException LIMIT_REACHED if the ledger has no memory for a further schedule */
+    void requireCapacity(Ledger.Contents contents) {
+        if (!runs.freeHistory(contents)) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED, "schedules and waiting jobs fill their share of logs.stored_bytes_max");
+        }
     }
 
     /** Empty if nothing holds the schedule up. */

@@ -33,7 +33,8 @@ final class Answer extends ByteArrayOutputStream {
     /** Takes heap until the answer is closed. */
     void reserve(long bytes) {
         if (!heap.take(bytes)) {
-            throw new SynapException(ErrorCode.OVERLOADED, "the server has no memory for this query; retry later");
+            throw new SynapException(
+                    ErrorCode.OVERLOADED, "the server has no memory for this query (logs.heap_bytes_max); retry later");
         }
         takenBytes += bytes;
     }

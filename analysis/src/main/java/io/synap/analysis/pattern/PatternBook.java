@@ -160,8 +160,18 @@ public final class PatternBook {
     private void evictIfFull() {
         while (bytes() > evictAboveBytes) {
             if (!pages.closeOneAbove(bytesMax / 32)) {
-                evict();
+                evict(bytesMax);
             }
+        }
+    }
+
+    /** Evicts patterns if it uses more heap than this. It can grow again afterwards. */
+    public void shrinkTo(long limit) {
+        for (boolean hasOpen = true; hasOpen && bytes() > limit; ) {
+            hasOpen = pages.closeOneAbove(limit / 32);
+        }
+        if (bytes() > limit) {
+            evict(limit);
         }
     }
 
@@ -169,7 +179,7 @@ public final class PatternBook {
      * Frees an eighth of the memory at once, so that the sorting is rare. Patterns with one entry go first unless they are recent,
      * so that a flood of distinct messages leaves the others alone. Then those go that were not seen for the longest time.
      */
-    private void evict() {
+    private void evict(long limit) {
         List<Page> byAge = new ArrayList<>(pages.all());
         byAge.removeIf(Page::isEdited);
         byAge.sort(Comparator.comparingLong(each -> each.lastUse));
@@ -177,7 +187,7 @@ public final class PatternBook {
         List<LogPattern> victims = new ArrayList<>();
         long minerBytes = miner.bytesKept();
         for (Page each : byAge) {
-            if (FIXED_BYTES + minerBytes + pages.bytes() <= bytesMax / 8 * 7) {
+            if (FIXED_BYTES + minerBytes + pages.bytes() <= limit / 8 * 7) {
                 break;
             }
             if (each.pattern != null) {

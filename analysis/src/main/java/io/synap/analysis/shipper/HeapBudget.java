@@ -43,7 +43,8 @@ final class HeapBudget {
             if (!reserve(bytes, isSmall) || !(isSmall || borrow())) {
                 close();
                 throw new SynapException(
-                        ErrorCode.TOO_MANY_REQUESTS, "too many large requests with lines at once; retry later");
+                        ErrorCode.TOO_MANY_REQUESTS,
+                        "too many large requests with lines at once (logs.heap_bytes_max); retry later");
             }
         }
 

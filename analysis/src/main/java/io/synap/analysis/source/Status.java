@@ -17,7 +17,8 @@ record Status(String state, String reason, int retries, long retryMillis) {
     static final Status RUNNING = running("");
     static final Status STOPPED = stopped("");
     static final Status BACKLOG_FULL =
-            running("it waits, because the project has more unprocessed lines than logs.backlog_bytes_max allows");
+            running("it waits, because the project has more unprocessed lines than logs.backlog_bytes_max"
+                    + " or its share of logs.stored_bytes_max allows");
 
     static Status running(String reason) {
         return new Status("running", reason, 0, 0);

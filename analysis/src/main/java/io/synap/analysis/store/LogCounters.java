@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 
 /** What log analysis has done in this process, for the metrics. Thread-safe. */
 public final class LogCounters {
@@ -32,6 +33,17 @@ public final class LogCounters {
 
     /** The heap of the projects that the worker has loaded. */
     public final AtomicLong memoryBytes = new AtomicLong();
+
+    /** The heap of the jobs that the server executes, and that of requests. */
+    public final AtomicLong jobHeapBytes = new AtomicLong();
+
+    public final AtomicLong requestHeapBytes = new AtomicLong();
+
+    /** Of the server's budget for stored data; 0 in a separate worker. */
+    public volatile LongSupplier storedBytes = () -> 0;
+
+    public volatile LongSupplier storedBytesMax = () -> 0;
+    public volatile LongSupplier evictions = () -> 0;
 
     public final AtomicLong loadedProjects = new AtomicLong();
 
@@ -73,6 +85,11 @@ public final class LogCounters {
         for (Problem each : Problem.values()) {
             problems.put(each, new LongAdder());
         }
+    }
+
+    /** What counts for the heap budget. */
+    public long heapBytes() {
+        return memoryBytes.get() + jobHeapBytes.get() + requestHeapBytes.get();
     }
 
     public void received(String protocol, long lines) {

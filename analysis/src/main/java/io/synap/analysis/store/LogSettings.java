@@ -10,6 +10,7 @@ import java.util.Map;
  *
  * @param workerThreads 0 if only separate workers consume
  * @param memoryBytesMax heap for the patterns of all projects that a worker has loaded
+ * @param heapBytesMax heap for patterns, running jobs and requests together
  * @param retention of a project that names none
  * @param backlogBytesMax compressed input of a project above which senders must wait
  * @param requestBytesMax of a request with lines, after it is decompressed
@@ -29,6 +30,7 @@ public record LogSettings(
         NotificationSettings notifications,
         AiSettings ai,
         long memoryBytesMax,
+        long heapBytesMax,
         IndexSettings index,
         Duration retention,
         long retentionBytes,

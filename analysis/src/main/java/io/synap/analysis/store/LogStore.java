@@ -13,7 +13,12 @@ import java.util.regex.Pattern;
 
 /** What the commands and the sources of one server work on. Thread-safe. */
 public record LogStore(
-        SynapClient client, Catalogue catalogue, LogSettings settings, LogCounters counters, Clock clock) {
+        SynapClient client,
+        Catalogue catalogue,
+        LogSettings settings,
+        Capacity capacity,
+        LogCounters counters,
+        Clock clock) {
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
 
     public static boolean isId(String text) {

@@ -5,6 +5,7 @@ import io.synap.analysis.parse.LineReader;
 import io.synap.analysis.parse.Received;
 import io.synap.analysis.store.LogStore;
 import io.synap.analysis.store.Problem;
+import io.synap.analysis.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -22,6 +23,7 @@ final class Upload {
     /** Batches are appended when there are this many, or after this time. */
     private static final int FLUSH_BATCHES = 8;
 
+    private static final int REFUSALS_MAX = 100;
     private static final long FLUSH_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final StoredFile file;
@@ -85,11 +87,22 @@ final class Upload {
             // Not after a failed append: its outcome can be unknown, and a second one would double the lines.
             // An interrupted thread cannot wait for the disk.
             if (addedLines > 0 && !Thread.currentThread().isInterrupted()) {
-                commit();
+                whenAdmitted(this::commit);
             }
             throw broken;
         }
-        commit();
+        whenAdmitted(this::commit);
+    }
+
+    /** Other senders can fill the backlogs between the check and the append. That refusal stores nothing. */
+    private void whenAdmitted(Runnable append) {
+        for (int refusals = 0; refusals < REFUSALS_MAX; refusals++) {
+            if (ProjectRooms.unless(ErrorCode.TOO_MANY_REQUESTS, append)) {
+                return;
+            }
+            intake.requireRoom(ROOM_WAIT);
+        }
+        append.run();
     }
 
     private void read(LineReader lines) throws IOException {
@@ -104,7 +117,7 @@ final class Upload {
             if (intake.pendingBatches() > batches
                     && (batches + 1 >= FLUSH_BATCHES || System.nanoTime() - flushedNanos > FLUSH_NANOS)) {
                 intake.requireRoom(ROOM_WAIT);
-                flush();
+                whenAdmitted(this::flush);
                 flushedNanos = System.nanoTime();
             }
         }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.synap.analysis.parse.Entry;
 import io.synap.analysis.pattern.PatternBook;
 import io.synap.analysis.store.Batch;
+import io.synap.analysis.store.Capacity;
 import io.synap.analysis.store.Checkpoint;
 import io.synap.analysis.store.Control;
 import io.synap.analysis.store.Json;
@@ -31,6 +32,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,10 +51,19 @@ final class ProjectConsumer {
     private static final Logger LOG = LoggerFactory.getLogger(ProjectConsumer.class);
     /** Then other projects have their turn. */
     private static final int STEP_EVENTS = 16;
+    /** Input and records are both stored until a commit, so this bounds the memory that processing needs. */
+    private static final long UNCOMMITTED_BYTES_MAX = 1 << 20;
+
+    /** A project that is loading asks for heap after so many patterns. */
+    private static final int PATTERNS_PER_GRANT = 1024;
+
     /** The statistics of the least recently active source make room for a further one. */
     private static final int SOURCES_MAX = 10_000;
 
     private static final long CLOCK_STEP_MILLIS_MIN = 60_000;
+    /** A project keeps so many patterns also if others fill the memory. */
+    private static final long PATTERN_BYTES_MIN = 256 << 10;
+
     private static final int REFUSALS_MAX = 16;
     private static final int FIXED_BYTES = 4096;
     private static final long SOURCE_BYTES = 1024;
@@ -71,6 +82,8 @@ final class ProjectConsumer {
     private final Tally total;
     private final TreeMap<Long, Checkpoint.Refusal> refusals;
     private long streamBytes;
+    private long uncommittedBytes;
+    private long restoredPatterns;
     private long number;
     private long inputOffset;
     private long controlOffset;
@@ -87,14 +100,15 @@ final class ProjectConsumer {
      * Loads the project.
      *
      * @param bytesMax of its patterns; the parsers of its streams may use a seventh more
+     * @param grant gets the heap that the patterns use while they are loaded, and returns how much they may keep
      */
-    ProjectConsumer(ProjectRooms rooms, long bytesMax, LogCounters counters) {
+    ProjectConsumer(ProjectRooms rooms, long bytesMax, LongUnaryOperator grant, LogCounters counters) {
         this.rooms = rooms;
         this.counters = counters;
         epoch = rooms.backlog().epoch();
         patterns = new PatternBook(bytesMax);
         streamBytesMax = bytesMax / 7;
-        state = new StoredState(rooms, this::restore);
+        state = new StoredState(rooms, event -> restore(event, grant));
         Checkpoint last = state.loaded();
         total = new Tally(last.lines(), last.entries(), last.bytes(), last.problems(), Map.of());
         refusals = new TreeMap<>(last.refusals());
@@ -106,9 +120,14 @@ final class ProjectConsumer {
         evicted = last.evictedPatterns();
     }
 
-    private void restore(RoomEvent<byte[]> event) {
+    private void restore(RoomEvent<byte[]> event, LongUnaryOperator grant) {
         switch (event.type().orElse("")) {
-            case ProjectRooms.PATTERN -> patterns.restore(event.value());
+            case ProjectRooms.PATTERN -> {
+                patterns.restore(event.value());
+                if (++restoredPatterns % PATTERNS_PER_GRANT == 0) {
+                    patterns.shrinkTo(grant.applyAsLong(patterns.bytes()));
+                }
+            }
             case ProjectRooms.SOURCE -> {
                 SourceState stored = Json.read(event.value(), SourceState.class);
                 keep(stored.source(), new Source(stored));
@@ -130,6 +149,22 @@ final class ProjectConsumer {
         return FIXED_BYTES + patterns.bytes() + state.bytes() + sources.size() * SOURCE_BYTES + streamBytes;
     }
 
+    /** Evicts patterns and commits, if it uses more heap than this. */
+    void shrinkTo(long limit) {
+        if (bytes() > limit) {
+            patterns.shrinkTo((long) ((double) limit / bytes() * patterns.bytes()));
+            changed();
+            commit();
+        }
+    }
+
+    /** Evicts an eighth of the patterns if they exceed their share of the server's memory. */
+    void fitInto(Capacity capacity) {
+        if (patterns.bytes() > PATTERN_BYTES_MIN && capacity.freeBytes(rooms.state()) < 0) {
+            shrinkTo(bytes() - bytes() / 64);
+        }
+    }
+
     /** Processes some events, and commits if that is due. Returns whether there is more to do. */
     boolean step() {
         var input = rooms.backlog();
@@ -146,7 +181,8 @@ final class ProjectConsumer {
             inputOffset = event.offset() + 1;
             processedId = event.streamId();
             changed();
-            if (isAwaited) {
+            uncommittedBytes += event.data().map(data -> data.length).orElse(0);
+            if (isAwaited || uncommittedBytes >= UNCOMMITTED_BYTES_MAX) {
                 commit();
             }
         }
@@ -404,6 +440,7 @@ final class ProjectConsumer {
                 refusals));
         changedSources.clear();
         hasChanges = false;
+        uncommittedBytes = 0;
         counters.checkpoints.increment();
         counters.evictedPatterns.add(changes.evicted());
         if (!processedId.isEmpty()) {

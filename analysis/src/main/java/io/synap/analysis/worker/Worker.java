@@ -1,5 +1,6 @@
 package io.synap.analysis.worker;
 
+import io.synap.analysis.store.Capacity;
 import io.synap.analysis.store.LogCounters;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.SynapClient;
@@ -8,11 +9,13 @@ import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,16 +24,27 @@ import org.slf4j.LoggerFactory;
  * Processes the input of all projects, or its share of them if there are other workers. Projects take turns on a few threads,
  * and only those that were used last stay on the heap. Thread-safe.
  *
+ * <p>Loading a large project takes seconds. So if the active projects do not fit together, the largest ones evict patterns and stay
+ * loaded.
+ *
  * <p>After any error it drops what it has in memory of that project, and continues from the committed offset a second later.
  */
 public final class Worker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Worker.class);
     private static final Duration IDLE = Duration.ofMinutes(5);
+
+    /** A project is active for so long after a turn. */
+    private static final Duration ACTIVE = Duration.ofMinutes(1);
+
+    /** A project below this fraction of the memory is quick to load, so it evicts nothing for others. */
+    private static final int SMALL_DIVISOR = 32;
+
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
 
     private final SynapClient client;
     private final long memoryBytesMax;
     private final long projectBytesMax;
+    private final Capacity capacity;
     private final LogCounters counters;
     private final ScheduledThreadPoolExecutor turns;
     private final Backlog backlog;
@@ -43,9 +57,16 @@ public final class Worker implements AutoCloseable {
     /** Loaded projects between their turns, the least recently used one first. */
     private final LinkedHashMap<String, Resting> resting = new LinkedHashMap<>();
 
+    /** The heap of the projects whose turn runs. */
+    private final Map<String, Long> running = new HashMap<>();
+
     private long restingBytes;
 
-    private record Resting(ProjectConsumer consumer, long bytes, long sinceNanos) {}
+    private record Resting(ProjectConsumer consumer, long bytes, long sinceNanos) {
+        boolean isActive() {
+            return System.nanoTime() - sinceNanos < ACTIVE.toNanos();
+        }
+    }
 
     /**
      * Starts at once.
@@ -53,7 +74,8 @@ public final class Worker implements AutoCloseable {
      * @param threads 0 to measure the backlog only
      * @param memoryBytesMax about how much heap the loaded projects may use
      */
-    public Worker(SynapClient client, int threads, long memoryBytesMax, LogCounters counters) {
+    public Worker(SynapClient client, int threads, long memoryBytesMax, Capacity capacity, LogCounters counters) {
+        this.capacity = capacity;
         this.client = client;
         this.memoryBytesMax = memoryBytesMax;
         // A project with many patterns leaves room for the ordinary ones.
@@ -73,7 +95,7 @@ public final class Worker implements AutoCloseable {
 
             @Override
             public void checked() {
-                unloadSome();
+                unloadSome(false);
             }
         });
         backlog.start();
@@ -90,16 +112,19 @@ public final class Worker implements AutoCloseable {
         boolean hasMore = false;
         try {
             if (consumer == null) {
-                consumer = new ProjectConsumer(new ProjectRooms(client, project), projectBytesMax, counters);
+                consumer = new ProjectConsumer(
+                        new ProjectRooms(client, project), projectBytesMax, bytes -> grant(project, bytes), counters);
             }
             boolean wasClean = !consumer.hasChanges();
             hasMore = consumer.step();
+            consumer.fitInto(capacity);
+            consumer.shrinkTo(grant(project, consumer.bytes()));
             if (!consumer.hasChanges()) {
                 // Until then it is unknown whether it can commit.
                 failing.remove(project);
             }
             rest(project, consumer, wasClean);
-            unloadSome();
+            unloadSome(false);
         } catch (RuntimeException failure) {
             failed(project, failure);
         } finally {
@@ -107,9 +132,70 @@ public final class Worker implements AutoCloseable {
         }
     }
 
+    /** Frees heap for a project whose turn runs, and returns how much it may keep. */
+    private long grant(String project, long bytes) {
+        long share = fairShare(project, bytes);
+        for (Resting other : takeActiveAbove(share)) {
+            try {
+                other.consumer().shrinkTo(share);
+                keep(other.consumer(), other.sinceNanos());
+            } catch (RuntimeException failure) {
+                failed(other.consumer().project(), failure);
+            }
+        }
+        unloadSome(true);
+        return share;
+    }
+
+    /** The max-min fair share of the active projects; Long.MAX_VALUE if they fit. */
+    private synchronized long fairShare(String project, long bytes) {
+        running.put(project, bytes);
+        if (loadedBytes() <= memoryBytesMax) {
+            return Long.MAX_VALUE;
+        }
+        long[] sizes = Stream.concat(
+                        running.values().stream(),
+                        resting.values().stream().filter(Resting::isActive).map(Resting::bytes))
+                .mapToLong(each -> each)
+                .sorted()
+                .toArray();
+        long left = memoryBytesMax;
+        for (int i = 0; i < sizes.length; left -= sizes[i++]) {
+            if (sizes[i] > left / (sizes.length - i)) {
+                long share = Math.max(memoryBytesMax / SMALL_DIVISOR, left / (sizes.length - i));
+                running.put(project, Math.min(bytes, share));
+                return share;
+            }
+        }
+        return Long.MAX_VALUE;
+    }
+
+    private synchronized List<Resting> takeActiveAbove(long bytes) {
+        List<Resting> found = bytes > restingBytes
+                ? List.of()
+                : resting.values().stream()
+                        .filter(each -> each.bytes() > bytes && each.isActive())
+                        .toList();
+        found.forEach(each -> remove(each.consumer().project()));
+        return found;
+    }
+
+    private synchronized long loadedBytes() {
+        return restingBytes + running.values().stream().mapToLong(each -> each).sum();
+    }
+
+    /** Another thread can have loaded the project meanwhile. The checkpoint refuses the consumer that is behind. */
+    private synchronized void keep(ProjectConsumer consumer, long sinceNanos) {
+        var _ = remove(consumer.project());
+        resting.put(consumer.project(), new Resting(consumer, consumer.bytes(), sinceNanos));
+        restingBytes += consumer.bytes();
+    }
+
     private synchronized @Nullable ProjectConsumer take(String project) {
         scheduled.put(project, false);
-        return remove(project);
+        ProjectConsumer consumer = remove(project);
+        running.put(project, consumer == null ? 0 : consumer.bytes());
+        return consumer;
     }
 
     private synchronized @Nullable ProjectConsumer remove(String project) {
@@ -119,15 +205,15 @@ public final class Worker implements AutoCloseable {
     }
 
     private synchronized void rest(String project, ProjectConsumer consumer, boolean wasClean) {
-        Resting entry = new Resting(consumer, consumer.bytes(), System.nanoTime());
-        resting.put(project, entry);
-        restingBytes += entry.bytes();
+        running.remove(project);
+        keep(consumer, System.nanoTime());
         if (wasClean && consumer.hasChanges() && !turns.isShutdown()) {
             var _ = turns.schedule(() -> wake(project), ProjectConsumer.COMMIT_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
     private synchronized void endTurn(String project, boolean hasMore) {
+        running.remove(project);
         if (Boolean.TRUE.equals(scheduled.remove(project)) ? !failing.contains(project) : hasMore) {
             wake(project);
         }
@@ -152,9 +238,9 @@ public final class Worker implements AutoCloseable {
         }
     }
 
-    /** Commits and drops the projects that are idle or exceed the memory. */
-    private void unloadSome() {
-        for (ProjectConsumer each = nextToUnload(); each != null; each = nextToUnload()) {
+    /** Commits and drops the projects that are idle, and if told to those that exceed the memory. */
+    private void unloadSome(boolean freesHeap) {
+        for (ProjectConsumer each; (each = nextToUnload(freesHeap)) != null; ) {
             try {
                 each.commit();
             } catch (RuntimeException failure) {
@@ -163,13 +249,13 @@ public final class Worker implements AutoCloseable {
         }
     }
 
-    private synchronized @Nullable ProjectConsumer nextToUnload() {
+    private synchronized @Nullable ProjectConsumer nextToUnload(boolean freesHeap) {
         counters.loadedProjects.set(resting.size());
-        counters.memoryBytes.set(restingBytes);
+        counters.memoryBytes.set(loadedBytes());
         Map.Entry<String, Resting> oldest = resting.firstEntry();
         boolean mustGo = oldest != null
                 && (turns.isShutdown()
-                        || (restingBytes > memoryBytesMax && resting.size() > 1)
+                        || (freesHeap && loadedBytes() > memoryBytesMax)
                         || System.nanoTime() - oldest.getValue().sinceNanos() > IDLE.toNanos());
         return oldest != null && mustGo ? remove(oldest.getKey()) : null;
     }
@@ -180,7 +266,7 @@ public final class Worker implements AutoCloseable {
         backlog.close();
         synchronized (this) {
             turns.getQueue().clear();
-            turns.execute(this::unloadSome);
+            turns.execute(() -> unloadSome(false));
             turns.shutdown();
         }
         try {

@@ -46,6 +46,7 @@ final class FakeProject implements Destination {
                 NotificationSettings.NONE,
                 AiSettings.NONE,
                 0,
+                0,
                 new IndexSettings(Optional.empty(), 0, Duration.ZERO),
                 Duration.ZERO,
                 0,

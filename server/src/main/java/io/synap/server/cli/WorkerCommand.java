@@ -1,5 +1,6 @@
 package io.synap.server.cli;
 
+import io.synap.analysis.store.Capacity;
 import io.synap.analysis.store.Catalogue;
 import io.synap.analysis.store.LogCounters;
 import io.synap.analysis.worker.Worker;
@@ -67,7 +68,7 @@ final class WorkerCommand {
             ready.text("metrics", address);
             text += " metrics=" + address;
         }
-        Worker worker = new Worker(client, (int) threads, memory, counters);
+        Worker worker = new Worker(client, (int) threads, memory, Capacity.UNKNOWN, counters);
         Runtime.getRuntime()
                 .addShutdownHook(Thread.ofPlatform().name("synap-stop").unstarted(() -> stop(worker, client)));
         run.output().value(ready.make(), text);

@@ -199,6 +199,9 @@ final class Catalogue {
                 && map.getActualTypeArguments()[1] == LogLevel.class) {
             return MapType.LEVELS;
         }
+        if (component.getName().equals("projectCeilings")) {
+            return MapType.CEILINGS;
+        }
         if (component.getName().equals("redactionPatterns")) {
             return MapType.PATTERNS;
         }

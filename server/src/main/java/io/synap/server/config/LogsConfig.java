@@ -3,6 +3,7 @@ package io.synap.server.config;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** The section {@code logs}: log analysis. The server's own log is {@link LoggingConfig}. */
 @Section("Log analysis: the logs of other programs; see docs/logs.md.")
@@ -17,15 +18,37 @@ public record LogsConfig(
         int workerThreads,
 
         @Setting(
+                value = "auto",
+                range = "4mb..64tb",
+                about = "Part of memory.max for logs, jobs and API monitoring together; auto uses half.")
+        OptionalLong storedBytesMax,
+
+        @Setting(
+                value = "auto",
+                range = "1mb..64tb",
+                about = "Stored data of one project, whatever its retention; auto is half of logs.stored_bytes_max.")
+        OptionalLong projectBytesMax,
+
+        @Setting(value = "{}", about = "Values that replace logs.project_bytes_max, by project; {} has none.")
+        Map<String, Long> projectCeilings,
+
+        @Setting(
+                value = "auto",
+                range = "8mb..1tb",
+                about = "Heap for patterns, running jobs and log requests; auto is 3/4 of the heap above 48 MB.")
+        OptionalLong heapBytesMax,
+
+        @Setting(
                 value = "96mb",
                 range = "1mb..64gb",
-                about = "Heap for the patterns of all loaded projects; at most 3/8 of the heap is used.")
+                about = "Heap for the patterns of all loaded projects; at most 5/8 of logs.heap_bytes_max.")
         long memoryBytesMax,
 
         @Setting(
                 value = "48mb",
                 range = "0..64gb",
-                about = "Heap for the vectors of patterns, for the search by meaning; at most 1/5 of the heap is used.")
+                about = "Heap for the vectors of patterns, for the search by meaning; at most 1/3 of"
+                        + " logs.heap_bytes_max.")
         long vectorBytesMax,
 
         @Setting(
@@ -190,4 +213,13 @@ public record LogsConfig(
                 about = "Sender of the e-mail of alerts.")
         String smtpFrom,
 
-        AiConfig ai) {}
+        AiConfig ai) {
+    /** The heap of a server without log analysis, with its connections. */
+    private static final long SERVER_HEAP_BYTES = 48 << 20;
+
+    /** The heap budget in force in this process. */
+    public long heapBytes() {
+        long heap = Runtime.getRuntime().maxMemory();
+        return Math.min(heap / 4 * 3, heapBytesMax.orElse(Math.max(heap / 4, (heap - SERVER_HEAP_BYTES) / 4 * 3)));
+    }
+}

@@ -37,6 +37,12 @@ record MapType(Pattern name, ValueType value, String allowed) implements ValueTy
             COMMANDS.value(),
             "a mapping of names to regular expressions, such as {customer: 'C-[0-9]+'}");
 
+    /** Sizes, by project. */
+    static final MapType CEILINGS = new MapType(
+            Pattern.compile("[\\w.-]{1,64}"),
+            new ValueType.Size(1L << 20, 64L << 40),
+            "a mapping of projects to sizes from 1mb, such as {shop: 2gb}");
+
     /** Each value becomes an {@link AiProvider}, which checks its fields. */
     static final MapType PROVIDERS = new MapType(
             Pattern.compile("[\\w.-]{1,64}"),

@@ -159,7 +159,9 @@ final class LogRoutes {
                 if (exchange.isHead()) {
                     yield head;
                 }
-                byte[] rest = new ReplyStream(exchange, () -> head.put(command, exchange)).fill(stream.writer());
+                byte[] rest = new ReplyStream(
+                                exchange, () -> head.put(command, exchange), () -> calls.isStarving(command))
+                        .fill(stream.writer());
                 yield new Answer(stream.status(), stream.headers(), rest);
             }
         };

@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +23,12 @@ final class ReplyStream extends OutputStream {
     private static final int PIECE_BYTES = 64 * 1024;
     private static final int UNSENT_PIECES_MAX = 8;
 
+    /** After this time without progress, a reply gives its thread to a project that has none. */
+    private static final long CONTENDED_STALL_MILLIS = 5_000;
+
     private final Exchange exchange;
     private final Runnable head;
+    private final BooleanSupplier isContended;
     private final long stallMillis;
     private final Semaphore room = new Semaphore(UNSENT_PIECES_MAX);
     private final byte[] piece = new byte[PIECE_BYTES];
@@ -31,7 +36,8 @@ final class ReplyStream extends OutputStream {
     private volatile @Nullable SynapException failure;
 
     /** @param head sets the status and the headers, on the event loop */
-    ReplyStream(Exchange exchange, Runnable head) {
+    ReplyStream(Exchange exchange, Runnable head, BooleanSupplier isContended) {
+        this.isContended = isContended;
         this.exchange = exchange;
         this.head = head;
         long idle = exchange.dispatcher.limits().idleTimeoutMillis();
@@ -84,7 +90,7 @@ final class ReplyStream extends OutputStream {
     @Override
     public void flush() throws IOException {
         try {
-            if (failure == null && !room.tryAcquire(stallMillis, TimeUnit.MILLISECONDS)) {
+            if (failure == null && !awaitClient()) {
                 failure = new SynapException(ErrorCode.REQUEST_TIMEOUT, "the client does not read the answer");
             }
             if (failure == null) {
@@ -100,6 +106,17 @@ final class ReplyStream extends OutputStream {
         if (reason != null) {
             throw new IOException(reason.getMessage(), reason);
         }
+    }
+
+    private boolean awaitClient() throws InterruptedException {
+        for (long left = stallMillis;
+                !room.tryAcquire(Math.min(left, CONTENDED_STALL_MILLIS), TimeUnit.MILLISECONDS); ) {
+            left -= CONTENDED_STALL_MILLIS;
+            if (left <= 0 || isContended.getAsBoolean()) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** On the event loop. */

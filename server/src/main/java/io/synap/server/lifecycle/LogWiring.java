@@ -19,6 +19,7 @@ import io.synap.server.config.LogsConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.embedded.EmbeddedEdge;
 import io.synap.server.family.Services;
+import io.synap.server.node.LogsBudget;
 import io.synap.server.node.Node;
 import io.synap.server.security.AuditLog;
 import io.synap.server.source.NotificationNetwork;
@@ -59,6 +60,10 @@ public final class LogWiring implements AutoCloseable {
     /** @param data the data directory; empty without persistence */
     public LogWiring(SynapConfig all, Node node, Optional<Path> data) {
         LogsConfig config = all.logs();
+        node.budget()
+                .logs()
+                .limit(new LogsBudget.Limits(
+                        config.storedBytesMax(), config.projectBytesMax(), config.projectCeilings()));
         network = new SourceNetwork(node);
         service = new LogService(
                 node,
@@ -84,7 +89,7 @@ public final class LogWiring implements AutoCloseable {
                 config.workerThreads(),
                 new MeaningSettings(
                         config.modelFolder().orElse(""),
-                        Math.min(config.vectorBytesMax(), Runtime.getRuntime().maxMemory() / 5),
+                        Math.min(config.vectorBytesMax(), config.heapBytes() / 3),
                         config.knowledgeEntriesMax()),
                 Redaction.settings(config.redaction().equals("personal"), config.redactionPatterns()),
                 new NotificationSettings(
@@ -92,7 +97,8 @@ public final class LogWiring implements AutoCloseable {
                         config.mailRecipients(),
                         config.smtpHost().isPresent()),
                 config.ai().settings(System.getenv()),
-                Math.min(config.memoryBytesMax(), Runtime.getRuntime().maxMemory() / 8 * 3),
+                Math.min(config.memoryBytesMax(), config.heapBytes() / 8 * 5),
+                config.heapBytes(),
                 new IndexSettings(
                         data.map(folder -> folder.resolve("log-index")),
                         config.indexFreeBytesMin(),

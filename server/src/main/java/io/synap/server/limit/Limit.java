@@ -37,6 +37,8 @@ public enum Limit {
     /** Commands of log analysis that run or wait for a thread. */
     LOG_REQUESTS("log_requests"),
     LOG_UPLOADS("logs.uploads_max"),
+    LOGS_STORED("logs.stored_bytes_max"),
+    LOGS_HEAP("logs.heap_bytes_max"),
     SESSIONS("sessions"),
     PUBSUB_SUBSCRIPTIONS("pubsub.subscriptions_max"),
     CHANGE_READERS("feed.subscribers_max"),

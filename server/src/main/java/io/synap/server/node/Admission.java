@@ -128,10 +128,14 @@ final class Admission {
             return;
         }
         boolean ofKeys = isOfKeys(operation);
+        long overdraft = !ofKeys && LogsBudget.covers(operation) && room() == LogRoom.ENOUGH
+                ? budget.logs().admit(operation, node, eviction, access)
+                : 0;
         if (!fits(need, ofKeys)) {
             need = Math.max(0, growth(operation, access));
             makeRoom(
                     need,
+                    overdraft,
                     ofKeys,
                     ofKeys ? EncodedOperation.key(operation) : 0,
                     EncodedOperation.keyLength(operation),
@@ -159,7 +163,7 @@ final class Admission {
         if (!fits(need, ofKeys)) {
             need = growth(batch, onlyIfAllAbsent, access);
             for (int round = 0; round < ROUNDS_MAX && !fits(need, ofKeys); round++) {
-                makeRoom(need, ofKeys, 0, 0, access);
+                makeRoom(need, 0, ofKeys, 0, 0, access);
                 need = growth(batch, onlyIfAllAbsent, access);
             }
         }
@@ -173,7 +177,7 @@ final class Admission {
      */
     void admitEntry(long growth, long spared, int sparedLength, Access access) {
         if (!fits(growth, true)) {
-            makeRoom(growth, true, spared, sparedLength, access);
+            makeRoom(growth, 0, true, spared, sparedLength, access);
         }
         admitted(growth, growth);
     }
@@ -181,7 +185,7 @@ final class Admission {
     /** Admits growth of queues, rooms and topics. */
     void admitBytes(long bytes, Access access) {
         if (!fits(bytes, false)) {
-            makeRoom(bytes, false, 0, 0, access);
+            makeRoom(bytes, 0, false, 0, 0, access);
         }
         admitted(bytes, bytes);
     }
@@ -200,8 +204,10 @@ final class Admission {
 
     /**
      * Evicts keys for an operation. If the operation needs nothing, this may still bring memory back below its maximum.
+     *
+     * @param overdraft by how much the operation may exceed the limits if nothing can be evicted
      */
-    private void makeRoom(long need, boolean ofKeys, long spared, int sparedLength, Access access) {
+    private void makeRoom(long need, long overdraft, boolean ofKeys, long spared, int sparedLength, Access access) {
         refresh();
         if (free == NOTHING) {
             throw Limit.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
@@ -211,13 +217,14 @@ final class Admission {
             familiesFree = Math.max(familiesFree, need);
             return;
         }
-        if (!ofKeys && need > 0 && need > familiesFree) {
+        if (!ofKeys && need > 0 && need - overdraft > familiesFree) {
             throw Limit.MESSAGES_MEMORY.refuses(new SynapException(
                     ErrorCode.OUT_OF_MEMORY, "queues, rooms and topics have reached memory.messages_percent_max"));
         }
         if (need > free
                 && (access.isInUnit() || !eviction.makeRoom(need, free, spared, sparedLength, access))
-                && need > 0) {
+                && need > 0
+                && need - overdraft > free) {
             throw Limit.MEMORY.refuses(new SynapException(ErrorCode.OUT_OF_MEMORY));
         }
         free = Math.max(free, need);

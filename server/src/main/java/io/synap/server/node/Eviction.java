@@ -7,6 +7,8 @@ import io.synap.protocol.Slots;
 import io.synap.protocol.memory.Memory;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.Operation;
+import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import java.util.concurrent.atomic.LongAdder;
@@ -68,6 +70,14 @@ final class Eviction {
             freed += before - node.shard(index).usedBytes();
         }
         return true;
+    }
+
+    /** Executes a removal that a budget has chosen. */
+    void apply(int shard, Operation removal, Access access) {
+        long encoded = scratch.ensure(OperationCodec.encodedLengthMax(removal), 0);
+        var _ = OperationCodec.encode(removal, encoded);
+        access.ensureLogSpace();
+        var _ = access.writeTo(shard, encoded, Access.noSink());
     }
 
     private long evictableBytes(EvictionPolicy policy, long spared, int sparedLength, Access access) {

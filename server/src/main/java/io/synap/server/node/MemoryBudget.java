@@ -6,6 +6,7 @@ import java.util.function.LongSupplier;
 /** The maximum size of all stored data, in logical bytes, and the eviction policy. Thread-safe. */
 public final class MemoryBudget {
     private final LongSupplier used;
+    private final LogsBudget logs = new LogsBudget(this);
     private volatile long maxBytes;
     private volatile EvictionPolicy policy;
     private volatile int familiesPercentMax = 100;
@@ -16,6 +17,10 @@ public final class MemoryBudget {
         this.used = used;
         this.maxBytes = maxBytes;
         this.policy = policy;
+    }
+
+    public LogsBudget logs() {
+        return logs;
     }
 
     public long usedBytes() {

@@ -72,6 +72,7 @@ public final class LogAnalysisMetrics implements MetricSource {
                 "logs_backlog_age_seconds",
                 "Age of the oldest input that is not processed.",
                 points -> points.add(counters.backlogAgeMillis.get() / 1e3));
+        collectBudget(to);
         collectAlerts(to);
         collectRequests(to);
         collectWindows(to);
@@ -82,6 +83,18 @@ public final class LogAnalysisMetrics implements MetricSource {
             points.add(counters.runningSources, "state", "running");
             points.add(counters.failingSources, "state", "failing");
         });
+    }
+
+    private void collectBudget(MetricFamilies to) {
+        to.gauge("logs_budget_bytes", "Memory of logs, jobs and API monitoring, by type.", points -> {
+            points.add(counters.storedBytes.getAsLong(), "type", "stored");
+            points.add(counters.storedBytesMax.getAsLong(), "type", "stored_max");
+            points.add(counters.heapBytes(), "type", "heap");
+        });
+        to.counter(
+                "logs_budget_evictions_total",
+                "How often the budget removed records before their retention.",
+                points -> points.add(counters.evictions.getAsLong()));
     }
 
     private void collectReplays(MetricFamilies to) {

@@ -108,8 +108,8 @@ class ProjectConsumerTest {
             }
             int one = random.nextInt(2);
             try {
-                ProjectConsumer consumer =
-                        consumers.computeIfAbsent(one, each -> new ProjectConsumer(faulty, MEMORY, counters));
+                ProjectConsumer consumer = consumers.computeIfAbsent(
+                        one, each -> new ProjectConsumer(faulty, MEMORY, bytes -> bytes, counters));
                 var _ = consumer.step();
                 if (random.nextInt(3) == 0) {
                     consumer.commit();
@@ -262,7 +262,7 @@ class ProjectConsumerTest {
     }
 
     private ProjectConsumer consumer(long bytesMax) {
-        return new ProjectConsumer(rooms, bytesMax, counters);
+        return new ProjectConsumer(rooms, bytesMax, bytes -> bytes, counters);
     }
 
     private static void finish(ProjectConsumer consumer) {

@@ -117,6 +117,10 @@ class SettingsTest {
         return new LogsConfig(
                 true,
                 1,
+                OptionalLong.empty(),
+                OptionalLong.empty(),
+                Map.of(),
+                OptionalLong.empty(),
                 96 << 20,
                 48 << 20,
                 20_000,
@@ -384,6 +388,10 @@ class SettingsTest {
     private static void putLogs(Map<String, String> others) {
         others.put("logs.enabled", "false");
         others.put("logs.worker_threads", "0");
+        others.put("logs.stored_bytes_max", "1gb");
+        others.put("logs.project_bytes_max", "8mb");
+        others.put("logs.project_ceilings", "{shop: 2gb}");
+        others.put("logs.heap_bytes_max", "16mb");
         others.put("logs.memory_bytes_max", "8mb");
         others.put("logs.vector_bytes_max", "4mb");
         others.put("logs.knowledge_entries_max", "5");

@@ -107,7 +107,9 @@ class AiGuardsTest {
         all.addAll(List.of(sets));
         LogStore shared = server.store();
         var settings = LogWiring.settings(SynapConfig.load(null, Map.of(), all), 0, Optional.empty());
-        return new Ai(new LogStore(shared.client(), shared.catalogue(), settings, counters, clock), network);
+        return new Ai(
+                new LogStore(shared.client(), shared.catalogue(), settings, shared.capacity(), counters, clock),
+                network);
     }
 
     private Ai.Answer ask(String id, String question, BooleanSupplier isGone) throws IOException {

@@ -4,27 +4,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.job.Jobs;
+import io.synap.analysis.store.Capacity;
+import io.synap.analysis.store.LogCounters;
+import io.synap.analysis.worker.Worker;
 import io.synap.server.Eventually;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.limit.Limit;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class FullMemoryTest {
     @Test
     void aJobOfTheServerWaitsForMemoryAndKeepsItsAttempts() {
-        try (LogServer server = LogServer.start("memory.max=16mb")) {
+        try (LogServer server = LogServer.start("memory.max=64mb")) {
             Jobs service = TestServer.logs(server.server()).analysis().jobs();
             service.stop();
             String type = "/api/v1/jobs/HEALTH_CHECK";
             String id = server.post(type + "/run", "").ok().path("id").asText();
-            int keys = 0;
-            for (int bytes = 500_000; bytes > 0; bytes /= 10) {
-                while (server.send("PUT", "/api/v1/kv/" + keys, "x".repeat(bytes))
-                                .status()
-                        != 507) {
-                    keys++;
-                }
-            }
+            // Far above the maximum, so that the reserve is used up too.
+            IntStream.range(0, 60).forEach(i -> server.client().kv().blocking().set("k" + i, "x".repeat(500_000)));
+            setMemoryMax(server, "16mb");
 
             service.start();
             Eventually.untilAskingRarely(() -> server.client()
@@ -36,13 +36,79 @@ class FullMemoryTest {
                     > 0);
             long refusals = refusals();
             Eventually.untilAskingRarely(() -> refusals() > refusals);
-            assertThat(server.delete("/api/v1/kv/0").status()).isEqualTo(204);
+            setMemoryMax(server, "64mb");
 
             Eventually.untilAskingRarely(
                     () -> server.get("/api/v1/jobs/runs/" + id).text().contains("completed"));
             JsonNode run = server.get("/api/v1/jobs/runs/" + id).ok();
             assertThat(run.path("attempts").asInt()).isEqualTo(1);
         }
+    }
+
+    @Test
+    void backlogAndJobsDrainWhileKeysFillTheMemory() {
+        try (LogServer server = LogServer.start("memory.max=16mb", "logs.worker_threads=0")) {
+            Jobs jobs = TestServer.logs(server.server()).analysis().jobs();
+            jobs.stop();
+            String id = server.post("/api/v1/jobs/CLEANUP_LOGS/run", "")
+                    .ok()
+                    .path("id")
+                    .asText();
+            String project = server.newProject();
+            server.post("/api/v1/projects/" + project + "/logs", LogsBudgetTest.lines(200))
+                    .ok();
+            fill(server);
+
+            jobs.start();
+            Eventually.untilAskingRarely(
+                    () -> server.get("/api/v1/jobs/runs/" + id).text().contains("completed"));
+            try (var _ = new Worker(server.client(), 1, 8 << 20, Capacity.UNKNOWN, new LogCounters())) {
+                Eventually.until(() -> server.store().rooms(project).backlog().length() == 0);
+            }
+            assertThat(server.store().rooms(project).checkpoint().lines()).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void removalsWorkWhileKeysFillTheMemory() {
+        try (LogServer server = LogServer.start("memory.max=16mb")) {
+            String project = "/api/v1/projects/" + server.newProject();
+            String file = server.post(project + "/files?wait=true", LogsBudgetTest.lines(20))
+                    .ok()
+                    .path("id")
+                    .asText();
+            String analysis = server.post(project + "/analyses", "{\"wait\":true}")
+                    .ok()
+                    .path("id")
+                    .asText();
+            server.post("/api/v1/jobs", "{\"type\":\"t\",\"handler\":\"worker\"}")
+                    .ok();
+
+            fill(server);
+            server.send("PUT", project, "{\"retention_bytes\":200000}").ok();
+            for (String path : List.of(
+                    project + "/analyses/" + analysis,
+                    project + "/files/" + file + "?hard=true",
+                    "/api/v1/jobs/t",
+                    project + "?hard=true")) {
+                fill(server);
+                assertThat(server.delete(path).toString()).as(path).startsWith("200");
+            }
+        }
+    }
+
+    private static void fill(LogServer server) {
+        for (int bytes = 500_000; bytes > 0; ) {
+            boolean isFull = server.send("PUT", "/api/v1/kv/" + LogServer.newId(), "x".repeat(bytes))
+                            .status()
+                    == 507;
+            bytes /= isFull ? 10 : 1;
+        }
+    }
+
+    private static void setMemoryMax(LogServer server, String size) {
+        server.send("PUT", "/api/v1/config/memory.max", "{\"value\":\"" + size + "\"}")
+                .ok();
     }
 
     private static long refusals() {

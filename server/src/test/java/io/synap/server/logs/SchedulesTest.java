@@ -129,6 +129,7 @@ class SchedulesTest {
                         store.client(),
                         store.catalogue(),
                         store.settings(),
+                        store.capacity(),
                         new LogCounters(),
                         holding.withZone(ZoneOffset.UTC)),
                 NOWHERE,

@@ -16,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -30,12 +29,15 @@ final class HandlerPools {
 
     private static final long IDLE_SECONDS = 30;
 
+    /** The heap budget for each thread of exports. An export holds about a quarter of this. */
+    private static final long EXPORT_BUDGET_BYTES = 4 << 20;
+
     /** Most of these threads wait for the disk, and one fsync serves them all. */
     private final Pool lines = new Pool("lines", 16, REQUESTS_MAX, "too many requests with log lines at once");
 
     private final Pool reads = new Pool("reads", 4, REQUESTS_MAX, "too many requests that read logs at once");
     private final Pool changes = new Pool("changes", 8, REQUESTS_MAX, "too many changes of projects at once");
-    private final Pool streams = new Pool("streams", 8, 64, "too many exports at once");
+    private final Pool streams;
     /** Most of these threads wait for another server. */
     private final Pool slow =
             new Pool("slow", 32, 512, "too many slow requests, such as those to an AI model, at once");
@@ -48,18 +50,18 @@ final class HandlerPools {
 
     private static final class Pool {
         final ThreadPoolExecutor threads;
-        /** One for each request that runs or waits. */
-        final Semaphore places;
 
-        /** Each task of the threads runs the next one of these. */
         final FairQueue waiting;
 
         final String refusal;
 
         Pool(String name, int threadsMax, int requestsMax, String refusal) {
+            this(name, threadsMax, 0, requestsMax, refusal);
+        }
+
+        Pool(String name, int threadsMax, int reservedThreads, int requestsMax, String refusal) {
             this.refusal = refusal;
-            waiting = new FairQueue(Math.max(threadsMax, requestsMax / 2));
-            places = new Semaphore(requestsMax);
+            waiting = new FairQueue(threadsMax, reservedThreads, requestsMax);
             threads = new ThreadPoolExecutor(
                     threadsMax,
                     threadsMax,
@@ -74,7 +76,9 @@ final class HandlerPools {
         }
     }
 
-    HandlerPools(int uploadsMax) {
+    HandlerPools(int uploadsMax, long heapBytes) {
+        int exports = Math.clamp(heapBytes / EXPORT_BUDGET_BYTES, 4, 16);
+        streams = new Pool("streams", exports, exports / 2, 64, "too many exports at once");
         uploads = new Pool("uploads", uploadsMax, uploadsMax, "too many uploads at once (logs.uploads_max)");
     }
 
@@ -94,29 +98,35 @@ final class HandlerPools {
     /** Never waits. The result fails with a SynapException, unless the failure is a defect. */
     <T> CompletableFuture<T> run(LogCommand command, String project, Callable<T> handler) {
         Pool pool = poolOf(command);
-        if (!pool.places.tryAcquire()) {
-            return refusal(pool);
-        }
+
         CompletableFuture<T> result = new CompletableFuture<>();
         boolean waits = pool.waiting.offer(project, () -> {
             try {
-                result.complete(call(pool, handler));
+                result.complete(call(pool, project, handler));
             } catch (Throwable failed) { // the caller must get an answer after an Error too
                 result.completeExceptionally(reason(failed));
             }
         });
         if (!waits) {
-            pool.places.release();
             return refusal(pool);
         }
-        Runnable next = () -> pool.waiting.remove().run();
-        try {
-            pool.threads.execute(next);
-        } catch (RejectedExecutionException stopped) {
-            // The pools are closed, so it only answers with SHUTTING_DOWN.
-            next.run();
-        }
+        dispatch(pool);
         return result;
+    }
+
+    /** Starts the requests that may run. After the close, they only answer with SHUTTING_DOWN. */
+    private void dispatch(Pool pool) {
+        for (Runnable next; (next = closed ? pool.waiting.pollAny() : pool.waiting.poll()) != null; ) {
+            try {
+                pool.threads.execute(next);
+            } catch (RejectedExecutionException stopped) {
+                next.run();
+            }
+        }
+    }
+
+    boolean isStarving(LogCommand command) {
+        return poolOf(command).waiting.isStarving();
     }
 
     private <T> CompletableFuture<T> refusal(Pool pool) {
@@ -126,14 +136,17 @@ final class HandlerPools {
     }
 
     /** The place is free before the client has the answer. */
-    private <T> T call(Pool pool, Callable<T> handler) throws Exception {
+    private <T> T call(Pool pool, String project, Callable<T> handler) throws Exception {
         try {
             if (closed) {
                 throw new SynapException(ErrorCode.SHUTTING_DOWN);
             }
             return handler.call();
         } finally {
-            pool.places.release();
+            pool.waiting.ended(project);
+            if (!closed) {
+                dispatch(pool);
+            }
         }
     }
 
@@ -162,6 +175,7 @@ final class HandlerPools {
         closed = true;
         List<Pool> all = List.of(lines, changes, reads, guests, uploads, streams, slow);
         all.forEach(pool -> pool.threads.shutdown());
+        all.forEach(this::dispatch);
         List.of(uploads, streams, slow)
                 .forEach(pool -> pool.threads.shutdownNow().forEach(Runnable::run));
         long deadline = System.nanoTime() + grace.toNanos();

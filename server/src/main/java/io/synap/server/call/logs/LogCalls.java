@@ -19,8 +19,8 @@ import io.synap.server.command.Shape;
 import io.synap.server.completion.Completions;
 import io.synap.server.completion.Requester;
 import io.synap.server.node.Access;
-import io.synap.server.node.RequestMemory;
 import io.synap.server.value.Fields;
+import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -35,18 +35,7 @@ import java.util.function.Supplier;
  */
 public final class LogCalls {
     private static final String PROJECT = "project";
-
-    private static final Request.Heap HEAP = new Request.Heap() {
-        @Override
-        public boolean take(long bytes) {
-            return RequestMemory.OF_PROCESS.take(bytes);
-        }
-
-        @Override
-        public void give(long bytes) {
-            RequestMemory.OF_PROCESS.give(bytes);
-        }
-    };
+    private static final int JSON_NODE_BYTES = 64;
 
     private final LogService service;
     private final Completions.Reports reports;
@@ -147,9 +136,16 @@ public final class LogCalls {
         service.ensureEnabled();
         LogCaller caller = caller(command, call, arguments);
         access.ensureServed(1L << LogService.SHARD);
-        Request request =
-                new Request(arguments, content.headers(), content.body().get(), caller, HEAP);
-        call.await(inTurn(command, call, () -> service.execute(command, request, encode)), result -> {
+        InputStream body = content.body().get();
+        RequestHeap heap = service.newHeap();
+        // A WebSocket has flow control, and runs one command at a time.
+        if (command.right() == Right.WRITE && !call.isLive()) {
+            heap.admit(heapBytes(arguments) + (body instanceof ByteArrayInputStream whole ? whole.available() : 0));
+        }
+        Request request = new Request(arguments, content.headers(), body, caller, heap);
+        CompletableFuture<T> handled = inTurn(command, call, () -> service.execute(command, request, encode));
+        var _ = handled.whenComplete((_, _) -> heap.close());
+        call.await(handled, result -> {
             if (command.right() != Right.READ) {
                 access.adoptWrites(LogService.SHARD);
             }
@@ -158,6 +154,20 @@ public final class LogCalls {
         if (command.isLong() || command.has(LogCommand.Trait.PUBLIC)) {
             call.whenGone(() -> caller.gone().set(true));
         }
+    }
+
+    /** An estimate, with the text from which the JSON was parsed. */
+    private static long heapBytes(JsonNode json) {
+        long bytes = JSON_NODE_BYTES + (json.isTextual() ? 2L * json.textValue().length() : 0);
+        for (JsonNode child : json) {
+            bytes += heapBytes(child);
+        }
+        return bytes;
+    }
+
+    /** Whether a project waits for the threads of this command and has none of them. From any thread. */
+    public boolean isStarving(LogCommand command) {
+        return service.isStarving(command);
     }
 
     /** A long command waits for the earlier ones of its connection, but the later ones do not wait for it. */

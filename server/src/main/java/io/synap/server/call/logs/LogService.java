@@ -25,6 +25,7 @@ import io.synap.protocol.Slots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.completion.Completions;
+import io.synap.server.node.LogsBudget;
 import io.synap.server.node.Node;
 import io.synap.server.node.Role;
 import io.synap.server.security.AuditLog;
@@ -109,7 +110,11 @@ public final class LogService implements AutoCloseable {
         this.passwords = passwords;
         this.figures = figures;
         this.clients = clients;
-        this.pools = new HandlerPools(uploadsMax);
+        this.pools = new HandlerPools(uploadsMax, settings.heapBytesMax());
+        LogsBudget budget = node.budget().logs();
+        counters.storedBytes = () -> budget.usedBytes(node);
+        counters.storedBytesMax = budget::bytesMax;
+        counters.evictions = budget::evictions;
         this.edge = enabled && !settings.monitor().paths().isEmpty()
                 ? new EdgeRecords(this, settings.monitor(), node.clock())
                 : null;
@@ -206,6 +211,7 @@ public final class LogService implements AutoCloseable {
             present = new LogAnalysis(
                     own,
                     settings,
+                    name -> node.budget().logs().freeBytes(node, name),
                     network,
                     outside,
                     LogCaller.over(reports),
@@ -260,6 +266,14 @@ public final class LogService implements AutoCloseable {
     /** Executes a command on a thread of the pools. That thread also encodes the reply. */
     <T> CompletableFuture<T> execute(LogCommand command, Request request, Function<Reply, T> encode) {
         return pools.run(command, request.namedProject(), () -> encode.apply(handle(command, request)));
+    }
+
+    RequestHeap newHeap() {
+        return new RequestHeap(counters, settings.heapBytesMax());
+    }
+
+    boolean isStarving(LogCommand command) {
+        return pools.isStarving(command);
     }
 
     /** One permit for each {@link Polling}. */

@@ -18,8 +18,31 @@ class HandlerPoolsTest {
     private static final int THREADS = 4;
 
     @Test
+    void stalledExportsLeaveThreadsForOtherProjects() throws Exception {
+        LogCommand export = READ.with(LogCommand.Trait.STREAMS);
+        HandlerPools pools = new HandlerPools(1, 0);
+        Callable<String> stalled = () -> {
+            new Semaphore(0).acquire();
+            return "";
+        };
+        try {
+            for (int i = 0; i < 100; i++) {
+                var _ = pools.run(export, i < 50 ? "first" : "second", stalled);
+            }
+            assertThat(pools.run(export, "quiet", () -> "answer").get()).isEqualTo("answer");
+
+            var _ = pools.run(export, "third", stalled);
+            assertThat(pools.isStarving(export)).isFalse();
+            assertThat(pools.run(export, "quiet", () -> "answer")).isNotDone();
+            assertThat(pools.isStarving(export)).isTrue();
+        } finally {
+            pools.close(Duration.ZERO);
+        }
+    }
+
+    @Test
     void projectWithManyRequestsDelaysOnlyItself() throws Exception {
-        HandlerPools pools = new HandlerPools(1);
+        HandlerPools pools = new HandlerPools(1, 0);
         Semaphore ends = new Semaphore(0);
         Callable<String> slow = () -> {
             ends.acquire();
