@@ -131,9 +131,10 @@ class LogsBudgetTest {
             assertThat(server.get(JOBS + "/runs").text()).doesNotContain("cancelled");
             server.post(JOBS + "/quiet/run", LARGE_JOB).ok();
             var _ = queues.purge("{logs}:jobs:busy", PurgeScope.ALL);
-            String rest = "\",\"type\":\"busy\",\"cron\":\"@daily\",\"paused\":true,\"payload\":\"" + "x".repeat(8000) + "\"}";
-            assertThat(firstRefusal(Stream.generate(() ->
-                            server.post(JOBS + "/schedules", "{\"id\":\"" + LogServer.newId() + rest))))
+            String rest = "\",\"type\":\"busy\",\"cron\":\"@daily\",\"paused\":true,\"payload\":\"" + "x".repeat(8000)
+                    + "\"}";
+            assertThat(firstRefusal(Stream.generate(
+                            () -> server.post(JOBS + "/schedules", "{\"id\":\"" + LogServer.newId() + rest))))
                     .contains("logs.stored_bytes_max");
             server.post(JOBS + "/busy/run", LARGE_JOB).ok();
         }
