@@ -48,7 +48,8 @@ public record RespConfig(
         long pubsubBufferBytesMax,
 
         @Setting(
-                value = "0", range = "0..64gb",
+                value = "0",
+                range = "0..64gb",
                 about = "Size of the buffers of all connections; from three quarters of it, large requests and replies"
                         + " wait. 0: derived from the direct memory.")
         long buffersBytesMax,

@@ -21,8 +21,10 @@ public record WebSocketConfig(
         long outputBytesMax,
 
         @Setting(
-                value = "0", range = "0..64gb",
-                about = "Size of the buffers of all connections; from three quarters of it, large replies wait. 0: derived from the direct memory.")
+                value = "0",
+                range = "0..64gb",
+                about = "Size of the buffers of all connections; from three quarters of it, large replies wait. 0:"
+                        + " derived from the direct memory.")
         long buffersBytesMax,
 
         @Setting(value = "10000", range = "1..1000000", about = "Maximum number of subscriptions of a connection.")

@@ -20,9 +20,9 @@ final class ConnectionBuffers {
     static final int SPARED_BYTES = 16 * 1024;
 
     /** The largest request or queued transaction, as a multiple of the budget. It protects a small container. */
-private static final int REQUEST_BUDGETS_MAX = 3;
+    private static final int REQUEST_BUDGETS_MAX = 3;
 
-private final Channel channel;
+    private final Channel channel;
     private final RespSettings settings;
     private final BufferBudget budget;
     private final Node node;
