@@ -149,10 +149,16 @@ final class ProjectConsumer {
         return FIXED_BYTES + patterns.bytes() + state.bytes() + sources.size() * SOURCE_BYTES + streamBytes;
     }
 
-    /** Evicts patterns and commits, if it uses more heap than this. */
+    /** Evicts patterns and commits, if it uses more heap than this. Sources do not shrink, so patterns may keep half of the limit. */
     void shrinkTo(long limit) {
         if (bytes() > limit) {
-            patterns.shrinkTo((long) ((double) limit / bytes() * patterns.bytes()));
+            shrinkPatternsTo(Math.max(limit / 2, (long) ((double) limit / bytes() * patterns.bytes())));
+        }
+    }
+
+    private void shrinkPatternsTo(long limit) {
+        if (patterns.bytes() > limit) {
+            patterns.shrinkTo(limit);
             changed();
             commit();
         }
@@ -161,7 +167,7 @@ final class ProjectConsumer {
     /** Evicts an eighth of the patterns if they exceed their share of the server's memory. */
     void fitInto(Capacity capacity) {
         if (patterns.bytes() > PATTERN_BYTES_MIN && capacity.freeBytes(rooms.state()) < 0) {
-            shrinkTo(bytes() - bytes() / 64);
+            shrinkPatternsTo(patterns.bytes() / 64 * 63);
         }
     }
 

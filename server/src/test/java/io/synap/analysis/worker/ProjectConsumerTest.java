@@ -240,6 +240,19 @@ class ProjectConsumerTest {
         assertThat(rooms.sources()).containsOnlyKeys("kept");
     }
 
+    @Test
+    void projectWhoseSourcesExceedItsShareOfTheHeapKeepsItsPatterns() {
+        IntStream.range(0, 300).forEach(source -> send("source" + source, List.of("cache is full")));
+        ProjectConsumer consumer = consumer(MEMORY);
+        finish(consumer);
+        long checkpoint = rooms.checkpoint().number();
+
+        IntStream.range(0, 10).forEach(_ -> consumer.shrinkTo(200 << 10));
+
+        assertThat(countedByPatterns()).isEqualTo(300);
+        assertThat(rooms.checkpoint().number()).isEqualTo(checkpoint);
+    }
+
     private static String message(Random random) {
         return switch (random.nextInt(3)) {
             case 0 -> "session of " + word(random) + " was opened at port";
