@@ -26,6 +26,9 @@ public final class Jobs {
     /** It exists from the first use of jobs on. */
     public static final String ROOM = Ledger.ROOM;
 
+    public static final List<String> BUILT_IN_QUEUES =
+            Stream.of(BuiltIn.values()).map(each -> JobType.queue(each.name())).toList();
+
     public static final List<LogCommand> COMMANDS = Stream.of(
                     TypeCommands.COMMANDS, RunCommands.COMMANDS, ScheduleCommands.COMMANDS)
             .flatMap(List::stream)

@@ -247,6 +247,10 @@ final class Runs {
             ended.forEach(run -> report(type, run));
         } while (from < runs.size());
         trim(ledger, type);
+        if (!type.runsInServer()) {
+            // Results of workers and jobs from queue commands do not pass requireRoom.
+            var _ = freeHistory(ledger);
+        }
     }
 
     private void report(JobType type, Run run) {

@@ -1,5 +1,6 @@
 package io.synap.server.node;
 
+import io.synap.analysis.job.Jobs;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.Room;
@@ -24,6 +25,8 @@ import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The part of the memory for the rooms and queues of logs, jobs and monitoring. Thread-safe; their shard's lock guards the usage.
@@ -32,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  * rest of its share, so a busy one leaves memory for the others. A write is admitted while its share is not full, whatever its size.
  */
 public final class LogsBudget {
+    private static final Logger LOG = LoggerFactory.getLogger(LogsBudget.class);
+
     /** An overdraft without a limit, which can still be added to. */
     private static final long UNLIMITED = Long.MAX_VALUE / 4;
 
@@ -41,9 +46,12 @@ public final class LogsBudget {
     /** The size of a control event, and the growth of an item that is marked as deleted. */
     private static final int SMALL_BYTES = 256;
 
+    /** Built-in jobs free memory, so each of their queues may hold this much while other jobs fill the share. */
+    private static final long BUILT_IN_QUEUE_BYTES = 64 << 10;
+
     private static final int EVICTIONS_MAX = 64;
     private static final byte[] PREFIX = ProjectRooms.PREFIX.getBytes(StandardCharsets.UTF_8);
-    private static final byte[] BENCHMARK = (ProjectRooms.PREFIX + "benchmark:").getBytes(StandardCharsets.UTF_8);
+    private static final byte[] BENCHMARK = LogsUsage.BENCHMARK.getBytes(StandardCharsets.UTF_8);
     private static final int SHARD = Slots.shardOf(PREFIX);
 
     /** The roles of the rooms that store the results of accepted work. Refusing these would keep its input in memory. */
@@ -136,7 +144,10 @@ public final class LogsBudget {
     private long freeBytes(LogsUsage.Totals all, Entry entry) {
         return switch (entry.kind) {
             case BACKLOG -> (backlogShare() / 8 * 7 - all.of(Kind.BACKLOG) - entry.bytes) / 2;
-            case JOB_QUEUE -> (jobShare() - all.jobs() - entry.bytes) / 2;
+            case JOB_QUEUE ->
+                Math.max(
+                        (jobShare() - all.jobs() - entry.bytes) / 2,
+                        Jobs.BUILT_IN_QUEUES.contains(entry.name) ? BUILT_IN_QUEUE_BYTES - entry.bytes : 0);
             case JOB_LEDGER -> jobShare() / 2 - entry.bytes;
             case PATTERNS -> Math.min(ceiling(entry) / 2, dataShare() / 4 * 3 - all.of(Kind.PATTERNS)) - entry.bytes;
             case EVICTABLE, PINNED -> Math.min(dataShare() - all.data(), ceiling(entry) - entry.ofProject.data());
@@ -159,8 +170,8 @@ public final class LogsBudget {
         LogsUsage used;
         access.acquire(shard);
         try {
-            shard.show(0);
             growth = shard.growth(operation, access.now());
+            shard.show(0);
             Room room = EncodedOperation.type(operation) == OperationType.ROOM_APPEND
                     ? shard.streams().find(key, length)
                     : null;
@@ -269,6 +280,11 @@ public final class LogsBudget {
         }
         StreamOperation trim = new StreamOperation.TrimRoom(name, new Trim(Trim.By.BYTES, false, kept, 0, 0));
         eviction.apply(SHARD, trim, access);
+        if (evictions.sum() == 0) {
+            LOG.warn("logs have reached logs.stored_bytes_max, logs.project_bytes_max or logs.project_ceilings, so old"
+                    + " records are evicted before their retention ends; synap_logs_budget_evictions_total counts"
+                    + " that");
+        }
         evictions.increment();
         return freed;
     }

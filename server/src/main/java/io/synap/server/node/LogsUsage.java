@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The bytes of the rooms and queues of logs, jobs and monitoring: a scan, plus what was admitted since. Confined to their shard's lock. */
 final class LogsUsage {
+    /** Rooms and queues with this prefix do not count. */
+    static final String BENCHMARK = ProjectRooms.PREFIX + "benchmark:";
+
     /** Charged for each room and queue, so that the budget also bounds the heap of their descriptions. */
     private static final int DESCRIPTION_BYTES = 2048;
 
@@ -126,7 +129,7 @@ final class LogsUsage {
     private boolean count(byte[] encoded, long bytes, @Nullable Room room) {
         String name = new String(encoded, StandardCharsets.ISO_8859_1);
         boolean counts = name.startsWith(ProjectRooms.PREFIX);
-        if (counts) {
+        if (counts && !name.startsWith(BENCHMARK)) {
             entry(name, room).add(bytes);
         }
         return counts;

@@ -141,6 +141,49 @@ class LogsBudgetTest {
     }
 
     @Test
+    void builtInJobsRunWhileOtherTypesFillTheShare() {
+        try (LogServer server = LogServer.start("logs.stored_bytes_max=4mb")) {
+            JobQueue jobs = new JobQueue(server, "'handler':'worker'");
+            jobs.run(LARGE_JOB);
+            jobs.queues.publish(jobs.name, LARGE_JOB.repeat(10));
+
+            for (int run = 0; run < 3; run++) {
+                jobs.await(jobs.post("/CLEANUP_LOGS/run", "").ok().path("id").asText(), "completed");
+            }
+        }
+    }
+
+    @Test
+    void resultsOfJobsFromQueueCommandsDoNotFillTheShare() {
+        try (LogServer server = LogServer.start("logs.stored_bytes_max=4mb")) {
+            JobQueue jobs = new JobQueue(server, "'handler':'worker'");
+            for (int job = 1; job <= 300; job++) {
+                jobs.queues.publish(jobs.name, "plain");
+                var delivery = jobs.receive();
+                String report = "{'receipt':'" + delivery.receipt() + "','result':'" + "x".repeat(4000) + "'}";
+                var run = jobs.post("/" + jobs.type + "/progress", report).ok();
+                jobs.queues.ack(delivery);
+                if (job % 50 == 0) {
+                    jobs.await(run.path("id").asText(), "completed");
+                }
+            }
+
+            assertThat(server.store().counters().storedBytes.getAsLong()).isLessThan(MB / 4 * 3);
+        }
+    }
+
+    @Test
+    void dataOfABenchmarkDoesNotCount() {
+        try (LogServer server = LogServer.start("logs.stored_bytes_max=4mb")) {
+            var rooms = server.client().rooms().blocking();
+            rooms.getOrCreate("{logs}:benchmark:b");
+            rooms.publish("{logs}:benchmark:b", LARGE_JOB);
+
+            assertThat(server.store().counters().storedBytes.getAsLong()).isLessThan(LARGE_JOB.length());
+        }
+    }
+
+    @Test
     void jobsForAHangingWebhookWaitInTheirQueueAndOtherTypesRun() throws IOException {
         try (ServerSocket hanging = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
                 LogServer server = LogServer.start("logs.heap_bytes_max=8mb", "jobs.webhook_hosts=[127.0.0.1]")) {
