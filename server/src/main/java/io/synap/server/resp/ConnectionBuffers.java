@@ -37,8 +37,8 @@ final class ConnectionBuffers {
     private long heapBytes;
     /** The part of it for a reply that is being collected. */
     private long gatheredBytes;
-    /** The bytes that the client had read or sent at the last check, and since when they have not grown. */
-    private long stalledBytes;
+    /** The bytes that the client had read or sent at the last check, and since when they are the same. */
+    private long stalledBytes = Long.MIN_VALUE;
 
     private long stalledSinceMillis;
 
@@ -212,7 +212,8 @@ final class ConnectionBuffers {
         ChannelOutboundBuffer queue = channel.unsafe().outboundBuffer();
         long before = stalledBytes;
         stalledBytes = written - unsent + (queue == null ? 0 : queue.currentProgress()) + (unsent > 0 ? 0 : arriving);
-        if (!matters || stalledBytes > before) {
+        // It can also fall, because a tunnel writes to the channel directly.
+        if (!matters || stalledBytes != before) {
             stalledSinceMillis = nowMillis;
             return false;
         }

@@ -31,6 +31,7 @@ final class ConnectionActivity {
         this.receivedNanos = now;
         this.pingedNanos = now;
         this.idleSinceNanos = now;
+        this.stalledSinceNanos = now;
     }
 
     /** Whether the client has had enough time to authenticate. */

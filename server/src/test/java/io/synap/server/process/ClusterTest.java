@@ -232,14 +232,17 @@ class ClusterTest {
     void aSlowClientGetsAllThatTheLeaderHasSentBeforeItClosed() throws IOException {
         String value = "x".repeat(200_000);
         int leader = members.write("a", value);
-        try (Socket socket = send(follower(leader).respPort(), "GET a\r\n".repeat(40) + "QUIT\r\n")) {
-            int expected = ("$200000\r\n" + value + "\r\n").length() * 40 + "+OK\r\n".length();
-            int bytes = 0;
-            byte[] little = new byte[16];
-            for (int read = 0; read >= 0; read = socket.getInputStream().read(little)) {
-                bytes += read;
+        // The periodic check of buffers must meet unread output.
+        for (int round = 0; round < 10; round++) {
+            try (Socket socket = send(follower(leader).respPort(), "GET a\r\n".repeat(40) + "QUIT\r\n")) {
+                int expected = ("$200000\r\n" + value + "\r\n").length() * 40 + "+OK\r\n".length();
+                int bytes = 0;
+                byte[] little = new byte[16];
+                for (int read = 0; read >= 0; read = socket.getInputStream().read(little)) {
+                    bytes += read;
+                }
+                assertThat(bytes).isEqualTo(expected);
             }
-            assertThat(bytes).isEqualTo(expected);
         }
     }
 
