@@ -154,7 +154,7 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
         full = true;
         account(message.size());
         while (waiting.size() > options.messagesMax
-                || (waitingBytes > source.limits().bytesMax() && waiting.size() > 1)
+                || (waitingBytes > source.limits().bytesMax() && (options.dropOldest || waiting.size() > 1))
                 || source.isFull()) {
             if (!options.dropOldest) {
                 tooSlow("more than it may leave waiting has been published");
