@@ -80,7 +80,7 @@ final class OtherValues {
         others.put("persistence.snapshot.bytes_per_second_max", "10mb");
         others.put("limits.value_bytes_max", "1000000");
         others.put("limits.transaction_bytes_max", "2mb");
-        others.put("pubsub.message_bytes_max", "2mb");
+
         others.put("limits.arguments_max", "1000");
         others.put("limits.inline_bytes_max", "32KB");
         others.put("limits.command_batch_max", "10");
@@ -97,6 +97,7 @@ final class OtherValues {
         others.put("scripts.memory_bytes_max", "8mb");
         others.put("pubsub.subscriptions_max", "1000");
         others.put("pubsub.channel_bytes_max", "100");
+        others.put("pubsub.message_bytes_max", "2mb");
         others.put("pubsub.buffer_messages_max", "10");
         others.put("pubsub.buffer_bytes_max", "64kb");
         others.put("pubsub.slow_consumer", "drop-oldest");

@@ -42,7 +42,7 @@ class RedisConfigTest {
                         Map.entry("port", "6380"),
                         Map.entry("bind", "127.0.0.1"),
                         Map.entry("dir", Path.of("./data").toAbsolutePath().toString()),
-                        Map.entry("proto-max-bulk-len", "16777216"),
+                        Map.entry("proto-max-bulk-len", "33554432"),
                         Map.entry("client-query-buffer-limit", "67108864"));
     }
 

@@ -1,9 +1,11 @@
 package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.synap.replication.clock.KeptTime;
 import io.synap.replication.files.DiskFiles;
+import io.synap.server.LateMajority;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
@@ -123,6 +125,7 @@ class ShownTimesTest {
     @ValueSource(longs = {HOUR, -HOUR})
     @EnabledOnOs(value = OS.LINUX, disabledReason = "elsewhere nothing tells that the machine was not started again")
     void aClockThatIsSetWhileTheServerIsDownEndsNothing(long step) throws Exception {
+        assumeFalse(LateMajority.EVERYWHERE, "with a late majority the server has the time of a cluster");
         SynapConfig config = SynapConfig.load(
                 null, Map.of(), List.of("persistence.dir=" + folder.resolve("down"), "http.port=0", "resp.port=0"));
         SynapServer before = TestServer.start(config);

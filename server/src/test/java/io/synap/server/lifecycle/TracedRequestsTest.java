@@ -231,6 +231,8 @@ class TracedRequestsTest {
             assertThatThrownBy(() -> jedis.sendCommand(() -> "SECRET".getBytes(StandardCharsets.US_ASCII)))
                     .hasMessageContaining("unknown command");
             assertThat(span("request").toString()).doesNotContain("SECRET", "synap.command");
+            // The handshake of the client can be a batch too.
+            exported.reset();
             try (Pipeline pipeline = jedis.pipelined()) {
                 for (int i = 0; i < 10; i++) {
                     pipeline.set("a", "1");

@@ -2,6 +2,7 @@ package io.synap.server.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.ClientOptions;
@@ -11,6 +12,7 @@ import io.synap.client.queue.QueuePage;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.RoomInfo;
 import io.synap.server.Eventually;
+import io.synap.server.LateMajority;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandSpec;
 import io.synap.server.lifecycle.TestServer;
@@ -182,6 +184,7 @@ final class InternalResourcesTest {
                 .contains("queue_list", "queue_messages")
                 .doesNotContain("queue_receive");
         assertThatThrownBy(() -> key("kv", "inspect")).hasMessageContaining("only for the resources queue");
+        assumeFalse(LateMajority.EVERYWHERE, "with a late majority no use raises the level");
         assertThat(TestServer.node(server.server()).featureLevel().get()).isEqualTo(5);
     }
 

@@ -1,6 +1,7 @@
 package io.synap.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.synap.cli.ClientCommands;
@@ -8,6 +9,7 @@ import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.Connections;
 import io.synap.cli.command.TerminalInfo;
 import io.synap.server.Eventually;
+import io.synap.server.LateMajority;
 import io.synap.server.Ports;
 import io.synap.server.cli.SynapCommand;
 import io.synap.server.config.SynapConfig;
@@ -144,6 +146,7 @@ final class ImportTest {
 
     @Test
     void fileIsImported() throws IOException {
+        assumeFalse(LateMajority.EVERYWHERE, "with a late majority no leader is listed");
         // The string a and the list l in database 0. A checksum of zero is not verified.
         String file = "REDIS0009\376\0" + "\0\1a\2hi" + "\1\1l\2\1x\1y" + "\377" + "\0".repeat(8);
         startSynap();

@@ -2,6 +2,7 @@ package io.synap.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.limit.TransactionLimit;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,6 +28,8 @@ final class LargeSortedSetsTest {
     @BeforeAll
     static void fill() throws IOException {
         server = RespTestServer.onOneLoop();
+        // A million members.
+        server.node().limit(new TransactionLimit(64_000_000));
         client = new RawConnection(server.port());
         other = new RawConnection(server.port());
         for (int first = 0; first < SIZE; first += BATCH) {
@@ -65,7 +68,7 @@ final class LargeSortedSetsTest {
     void aResultAboveTheLimitIsRefusedAndChangesNothing() throws IOException {
         call("SET kept value");
         for (String line : List.of("ZRANGESTORE kept z 0 -1", "SORT z STORE kept")) {
-            assertThat(call(line)).startsWith("-LIMITREACHED a command can store at most 1000000 members");
+            assertThat(call(line)).startsWith("-LIMITREACHED ").contains("limits.transaction_bytes_max");
         }
         assertThat(call("GET kept")).contains("value");
     }
