@@ -129,7 +129,7 @@ final class QueueCatalogue {
                 configure("delete", "Removes a queue with its messages.")
                         .takes("force?:boolean")
                         .answers("success:boolean deleted:boolean queue:string messages:integer")
-                        .redis("QDELETE", -2, KeySpec.ONE),
+                        .redis("QDELETE", 2, KeySpec.ONE),
                 configure("pause", "Stops the delivery of messages.")
                         .answers("success:boolean paused:boolean")
                         .retried(Retry.FREELY)

@@ -24,7 +24,7 @@ final class QueueAdminCommands {
 
     void register(CommandTable table) {
         table.add("QCREATE", this::create);
-        table.add("QDELETE", QueueAdminCommands::delete);
+        table.add("QDELETE", call -> number(call, call.queues().delete(call.nameAt(1), false)));
         table.add("QPURGE", QueueAdminCommands::purge);
         table.add("QPAUSE", call -> ok(call, call.queues().pause(call.nameAt(1), true)));
         table.add("QRESUME", call -> ok(call, call.queues().pause(call.nameAt(1), false)));
@@ -48,14 +48,6 @@ final class QueueAdminCommands {
             call.allowed().requireQueue(call.access(), call.nameAt(1));
             handler.execute(call);
         };
-    }
-
-    private static void delete(Call call) {
-        boolean force = call.count() == 3 && call.is(2, "FORCE");
-        if (call.count() > 2 && !force) {
-            throw Call.syntax();
-        }
-        number(call, call.queues().delete(call.nameAt(1), force));
     }
 
     private static void purge(Call call) {

@@ -241,7 +241,7 @@ final class InternalResourcesTest {
 
     @Test
     void aChannelDeliversAfterItsQueueWasDeleted() throws IOException {
-        assertThat(redis(ADMIN, "QDELETE " + CHANNEL + " FORCE")).matches("\\d+");
+        server.client().queues().blocking().forceDelete(CHANNEL);
 
         ask(ADMIN, "GET", "projects/shop/alerts/channels", "").ok();
         redis(ADMIN, "QPUBLISH " + CHANNEL + " {\"id\":\"a\\r\\nBcc:b\",\"type\":\"alert.firing\"}");
