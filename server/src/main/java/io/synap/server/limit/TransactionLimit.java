@@ -17,13 +17,9 @@ public record TransactionLimit(long bytesMax) {
     /** @throws SynapException LIMIT_REACHED if this size exceeds it */
     public void check(long bytes, String what) {
         if (bytes > bytesMax) {
-            throw exceeded(what);
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    what + " would exceed " + ByteSize.format(bytesMax) + " (limits.transaction_bytes_max)");
         }
-    }
-
-    public SynapException exceeded(String what) {
-        return new SynapException(
-                ErrorCode.LIMIT_REACHED,
-                what + " would exceed " + ByteSize.format(bytesMax) + " (limits.transaction_bytes_max)");
     }
 }

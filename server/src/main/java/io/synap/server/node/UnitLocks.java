@@ -80,12 +80,7 @@ final class UnitLocks {
             if (!lock.lockUnless(unless)) {
                 return index;
             }
-            if (kind == ShardLock.LONG) {
-                lock.pause();
-                lock.resume();
-            } else {
-                lock.hold(kind);
-            }
+            lock.hold(kind);
             held |= 1L << index;
         }
         return -1;

@@ -65,17 +65,12 @@ final class KeysCommand {
         try {
             visit(began + TimeSlices.SLICE_NANOS);
             connection.gathered(cursor == 0 ? 0 : gathered.bytes());
-        } catch (ShardBusyException busy) {
-            if (busy.isOverdue()) {
-                connection.gathered(0);
-                gathered.discard();
-                Objects.requireNonNull(suspension).complete(0, reply -> reply.error(busy));
-            } else {
+        } catch (SynapException refused) {
+            if (refused instanceof ShardBusyException busy && !busy.isOverdue()) {
                 awaited = Math.max(awaited, loop.access().takeAwaited());
                 busy.retry(loop.eventLoop(), this::slice);
+                return;
             }
-            return;
-        } catch (SynapException refused) {
             gathered.discard();
             connection.gathered(0);
             Objects.requireNonNull(suspension).complete(0, reply -> reply.error(refused));

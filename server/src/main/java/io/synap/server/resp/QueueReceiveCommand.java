@@ -196,7 +196,7 @@ final class QueueReceiveCommand {
             reply.integer(access.toWall(Message.publishedMillis(message)));
             headers(reply, message);
             if (withRedelivered) {
-                reply.integer(Message.isRedelivered(message) ? 1 : 0);
+                reply.integer(Message.isRedelivered(message));
             }
         }
     }

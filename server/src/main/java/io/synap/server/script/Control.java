@@ -87,11 +87,7 @@ public final class Control {
         beginSlice(yields);
     }
 
-    synchronized void resume(boolean yields) {
-        beginSlice(yields);
-    }
-
-    private void beginSlice(boolean yields) {
+    synchronized void beginSlice(boolean yields) {
         mayYield = yields;
         mustYield = false;
         isSuspended = false;

@@ -184,7 +184,7 @@ public final class Interpreter {
 
     /** Continues the script that has yielded, as {@link #run}. */
     public boolean resume(boolean mayYield) {
-        control.resume(mayYield);
+        control.beginSlice(mayYield);
         return slice(Objects.requireNonNull(parts), Objects.requireNonNull(suspended), 0);
     }
 

@@ -309,13 +309,7 @@ final class TransactionCalls {
                 call, allowed, planned.payload(), out, spec.writes() ? Integer.MAX_VALUE : RESULTS_BYTES_MAX);
         int size = out.size();
         try {
-            long returned = returnedBytes(planned);
-            boolean isFull = (returned > 0
-                            || (spec.returnsData()
-                                    && (planned.effective().returnsData()
-                                            || !planned.effective().writes())))
-                    && size + returned > RESULTS_BYTES_MAX;
-            if (isFull
+            if (!hasSpaceForResult(planned, size)
                     || (spec.writes() && planned.names().stream().map(Bytes::of).anyMatch(unread::contains))) {
                 throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
             }
@@ -336,6 +330,15 @@ final class TransactionCalls {
                 planned.names().forEach(name -> unread.add(Bytes.of(name)));
             }
         }
+    }
+
+    /** False for a write that returns data if the results, which have this size so far, would exceed their limit. */
+    private boolean hasSpaceForResult(Planned planned, int size) {
+        long returned = returnedBytes(planned);
+        CommandSpec carried = planned.effective();
+        boolean onlyWrites = carried.writes() && !carried.returnsData();
+        boolean returnsData = returned > 0 || (planned.command().spec().returnsData() && !onlyWrites);
+        return !returnsData || size + returned <= RESULTS_BYTES_MAX;
     }
 
     /** The most that the result of a write can have of the string that it replaces or removes. */
