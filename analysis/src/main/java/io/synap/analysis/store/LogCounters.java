@@ -87,7 +87,7 @@ public final class LogCounters {
         }
     }
 
-    /** What counts for the heap budget. */
+    /** The usage of the heap budget. */
     public long heapBytes() {
         return memoryBytes.get() + jobHeapBytes.get() + requestHeapBytes.get();
     }

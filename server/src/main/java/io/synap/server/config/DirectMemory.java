@@ -21,10 +21,10 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
     /** The direct memory for each event loop of {@code server.event_loops: auto}. */
     private static final long BYTES_PER_LOOP = 32L << 20;
 
-    /** What an event loop keeps for itself: scratch buffers and chunks of the allocator. */
+    /** The overhead of an event loop: scratch buffers and chunks of the allocator. */
     private static final long LOOP_OWN_BYTES = 2L << 20;
 
-    /** What Ratis takes to write entries. A member also has a second ring. */
+    /** The write buffers of Ratis. A member also has a second ring. */
     private static final long MEMBER_BYTES = 9L << 20;
 
     /** Threads other than the event loops that append to the log. */
@@ -77,7 +77,7 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
         return eventLoops > 1 && eventLoops * LOOP_OWN_BYTES > (bytes - logBytes()) / 2;
     }
 
-    /** What the log and the event loops leave for connections. */
+    /** The direct memory for connections, without the log and the event loops. */
     private long connectionBytes() {
         long left = bytes - logBytes();
         return Math.max(left / 2, left - eventLoops * LOOP_OWN_BYTES);

@@ -47,7 +47,7 @@ public record LogsConfig(
         @Setting(
                 value = "48mb",
                 range = "0..64gb",
-                about = "Heap for the vectors of patterns, for the search by meaning; at most 1/3 of"
+                about = "Heap for the vectors of patterns, for semantic search; at most 1/3 of"
                         + " logs.heap_bytes_max.")
         long vectorBytesMax,
 

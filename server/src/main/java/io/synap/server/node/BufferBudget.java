@@ -40,7 +40,7 @@ public final class BufferBudget {
         return taken.get() + additionalBytes > bytesMax - bytesMax / 4;
     }
 
-    /** How long a client may read nothing: a quarter of the usual time while others wait for its memory. */
+    /** The stall timeout: a quarter of the configured one under backpressure. */
     public static long stallMillis(long usualMillis, boolean isShort) {
         return isShort ? Math.ceilDiv(usualMillis, 4) : usualMillis;
     }

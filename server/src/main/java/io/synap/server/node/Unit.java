@@ -19,7 +19,7 @@ import java.util.function.LongConsumer;
  * at a time; reused.
  */
 public final class Unit {
-    /** What an operation counts for the {@link TransactionLimit}, in addition to its size in the log. */
+    /** The overhead of an operation in the {@link TransactionLimit}, in addition to its size in the log. */
     private static final int OPERATION_BYTES = 64;
 
     /** A command that has started can go on until these limits. They leave space below the largest record of the log. */

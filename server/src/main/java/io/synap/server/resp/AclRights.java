@@ -25,7 +25,7 @@ record AclRights(
     /** What {@code @write} stands for. */
     static final Set<Permission> WRITE = EnumSet.of(Permission.WRITE, Permission.CONFIGURE);
 
-    /** What {@code @all} stands for. */
+    /** The permissions of the category {@code @all}. */
     static final Set<Permission> EVERYTHING = EnumSet.complementOf(EnumSet.of(Permission.INSPECT));
 
     private static final Set<Permission> DATA = EnumSet.complementOf(EnumSet.of(Permission.INSPECT, Permission.ADMIN));

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the event loops share about scripts: the cache, the libraries, and the long script. Thread-safe. */
+/** The script state of all event loops: the cache, the libraries, and the long script. Thread-safe. */
 final class Scripts {
 
     private final ScriptCache cache = new ScriptCache();
