@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 
 /** A Synap server, started with the launcher as a user would do. Thread-safe. */
 public final class SynapSource implements ServerSource {
@@ -82,7 +83,12 @@ public final class SynapSource implements ServerSource {
                 Integer.toString(httpPort),
                 "--resp-port",
                 Integer.toString(port)));
-        for (String setting : options.persistence().settings()) {
+                Path config = home.resolve("config.yml");
+        if (Files.exists(config) && !SynapHome.find().equals(Optional.of(home))) {
+            // Another build would refuse the settings that only this checkout's file has.
+            command.addAll(List.of("--config", config.toString()));
+        }
+for (String setting : options.persistence().settings()) {
             command.addAll(List.of("--set", setting));
         }
         for (String setting : options.settings()) {

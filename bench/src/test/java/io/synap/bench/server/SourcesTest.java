@@ -47,7 +47,17 @@ class SourcesTest {
         }
     }
 
-    @Test
+        @Test
+    void anotherBuildReadsItsOwnConfigFile() throws IOException {
+        Path config = Files.createFile(folder.resolve("config.yml"));
+        try (Children children = new Children(folder)) {
+            assertThat(new SynapSource(children, folder, List.of())
+                            .command(LaunchOptions.of(Persistence.NONE, folder), 7001, 7002))
+                    .containsSequence("--config", config.toString());
+        }
+    }
+
+@Test
     void theLauncherIsLookedForInAllFoldersAbove() {
         assertThat(SynapHome.above(Path.of("/opt/synap/bench/target/synap-bench.jar")))
                 .containsExactly(
