@@ -77,14 +77,31 @@ class ClusterRepairTest {
         members.start(AWAY);
         int leader = members.write("a", "x".repeat(5_000));
         members.get(leader).kill();
-        members.damage(leader, "log-", 3_000);
+                // Not the log: until a record marks it as synced, damage there counts as a torn write.
+        members.damage(leader, "MANIFEST", 30);
         members.start(leader);
 
         assertThat(members.get(leader).log()).contains("joins the cluster again");
         members.awaitVoters();
     }
 
+            /** The member replays the Raft log after a torn write, and copies the data after damage to a synced record. */
     @Test
+    void aKilledLeaderWithADamagedLogLosesNoWrite() throws IOException {
+        members.start(AWAY);
+        int leader = members.write("b", "1");
+        members.get(leader).kill();
+        members.damage(leader, "log-", 3_000);
+
+        members.start(leader);
+
+        members.awaitVoters();
+        members.awaitOnAll("a", "x".repeat(5_000));
+        members.awaitOnAll("b", "1");
+
+    }
+
+@Test
     void aMemberReturnsAtAnotherAddress() throws IOException {
         members.move(AWAY);
 
