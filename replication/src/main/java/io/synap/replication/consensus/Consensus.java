@@ -191,6 +191,9 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
     private static @Nullable Place placeOf(
             Source data, @Nullable RaftGroupId id, boolean keepsData, Group group, String name) throws IOException {
         Place place = Place.of(data.files(), data.directory());
+        if (place != null) {
+            place.ensureLogged(data.sequences(), data.directory());
+        }
         boolean isOlder = place == null || place.equals(Place.FIRST);
         if (id != null || !isOlder || data.sequences().total() == 0) {
             return place;

@@ -71,6 +71,13 @@ public record Place(
                 + (sequences == null ? "" : SEQUENCES + sequences + "\n");
     }
 
+    /** Fails if the operation log lacks applied operations, which Raft would not replay. */
+    void ensureLogged(SequenceVector logged, Path directory) throws DamagedException {
+        if (sequences != null && !sequences.isWithin(logged)) {
+            throw new DamagedException(directory.resolve(NAME), 0, "the operation log ends before this entry");
+        }
+    }
+
     private static long value(String line) {
         return Long.parseLong(line.substring(line.indexOf(' ') + 1));
     }

@@ -85,11 +85,8 @@ public final class RaftLogTail {
         Place place = applied == null ? new Place(0, -1, 0, 0, SequenceVector.ZERO) : applied;
         term = place.term();
         index = place.index();
-        SequenceVector reached = place.sequences();
-        if (reached != null && !reached.isWithin(logged)) {
-            throw new DamagedException(directory.resolve(Place.NAME), 0, "the operation log ends before this entry");
-        }
-        entries.continueAfter(place.executed(), place.number(), reached);
+        place.ensureLogged(logged, directory);
+        entries.continueAfter(place.executed(), place.number(), place.sequences());
         for (Path file : EntryFile.after(directory.resolve(Place.FOLDER), index)) {
             EntryFile.read(file, entry -> take(file, entry));
         }

@@ -3,6 +3,7 @@ package io.synap.server.process;
 import io.synap.server.Eventually;
 import io.synap.server.Ports;
 import io.synap.server.tls.TestAuthority;
+import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.URI;
@@ -179,20 +180,25 @@ final class ClusterProcesses implements AutoCloseable {
 
     /** Changes a bit of the first file of a member that does not run, among those with such a name. */
     void damage(int member, String prefix, int at) throws IOException {
+        try (RandomAccessFile open = new RandomAccessFile(file(member, prefix, at), "rw")) {
+            open.seek(at);
+            int present = open.read();
+            open.seek(at);
+            open.write(present ^ 1);
+        }
+    }
+
+    /** The first file of a member that has this prefix and contains this position. */
+    File file(int member, String prefix, int at) throws IOException {
         try (Stream<Path> files = Files.walk(data(member))) {
-            Path file = files.filter(each -> each.getFileName().toString().startsWith(prefix))
+            return files.filter(each -> each.getFileName().toString().startsWith(prefix))
                     .filter(each -> !each.toString().contains("damaged-")
                             && !each.toString().contains("replaced"))
                     // The first segment of a member that has copied the data can be almost empty.
                     .filter(each -> each.toFile().length() > at)
                     .min(Comparator.naturalOrder())
-                    .orElseThrow();
-            try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
-                open.seek(at);
-                int present = open.read();
-                open.seek(at);
-                open.write(present ^ 1);
-            }
+                    .orElseThrow()
+                    .toFile();
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.server.Eventually;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -61,6 +62,19 @@ class ClusterRepairTest {
         assertTakesPart();
     }
 
+    /** It looks like a torn write, but the Raft log is replayed only after the applied index. */
+    @Test
+    void aLogThatEndsBeforeTheAppliedIndexIsRepaired() throws IOException {
+        try (RandomAccessFile log = new RandomAccessFile(members.file(AWAY, "log-", 3_000), "rw")) {
+            log.setLength(3_000);
+        }
+
+        members.start(AWAY);
+
+        assertThat(members.get(AWAY).log()).contains("joins the cluster again");
+        assertTakesPart();
+    }
+
     @Test
     void damagedDataStaysWhileTheOthersAreAway() throws IOException {
         members.get(AWAY + 1).kill();
@@ -77,7 +91,7 @@ class ClusterRepairTest {
         members.start(AWAY);
         int leader = members.write("a", "x".repeat(5_000));
         members.get(leader).kill();
-                // Not the log: until a record marks it as synced, damage there counts as a torn write.
+        // Not the log: until a record marks it as synced, damage there counts as a torn write.
         members.damage(leader, "MANIFEST", 30);
         members.start(leader);
 
@@ -85,7 +99,7 @@ class ClusterRepairTest {
         members.awaitVoters();
     }
 
-            /** The member replays the Raft log after a torn write, and copies the data after damage to a synced record. */
+    /** The member replays the Raft log after a torn write, and copies the data after damage to a synced record. */
     @Test
     void aKilledLeaderWithADamagedLogLosesNoWrite() throws IOException {
         members.start(AWAY);
@@ -98,10 +112,9 @@ class ClusterRepairTest {
         members.awaitVoters();
         members.awaitOnAll("a", "x".repeat(5_000));
         members.awaitOnAll("b", "1");
-
     }
 
-@Test
+    @Test
     void aMemberReturnsAtAnotherAddress() throws IOException {
         members.move(AWAY);
 
