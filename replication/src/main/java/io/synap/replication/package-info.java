@@ -1,6 +1,6 @@
 /**
- * Keeps the state on disk and on other servers. Start with {@link io.synap.replication.Persistence}; {@code Recovery} loads a snapshot
- * and replays the log at the start.
+ * Keeps the state on disk and on other servers. Start with {@link io.synap.replication.Persistence};
+ * {@code StartupRecovery} loads a snapshot and replays the log at the start.
  */
 @NullMarked
 package io.synap.replication;

@@ -30,9 +30,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
-/** Gives what the members have agreed on to the log, in order. Its calls come from the threads of Ratis. */
+/** The Ratis state machine: applies committed entries to the replicated log, in order. Called by Ratis' threads. */
 final class AgreedState extends BaseStateMachine {
-    /** A place without files: the data directory is the snapshot. */
+    /** A Raft snapshot without files: the data directory is the snapshot. */
     private record DirectoryAsSnapshot(TermIndex place) implements SnapshotInfo {
         @Override
         public TermIndex getTermIndex() {
@@ -46,14 +46,14 @@ final class AgreedState extends BaseStateMachine {
     }
 
     /**
-     * How much is kept for other members. One that has a copy needs the entries that come while it loads this copy, or it
-     * would need the next one at once.
+     * Raft log retention. A member needs the entries that arrive while it loads a full sync, or it would need another
+     * one at once.
      */
     private static final long KEPT_BYTES = 256 << 20;
 
     private static final long KEPT_ENTRIES = 100_000;
     private static final long COPY_BEGIN_SECONDS_MAX = 10;
-    // A place is kept after 64 MB or 2,048 entries, which a start applies again.
+    // A checkpoint follows 64 MB or 2,048 entries, which a start applies again.
     private static final long UNKEPT_BYTES_MAX = 64 << 20;
     private static final long ENTRY_BYTES_MIN = UNKEPT_BYTES_MAX / 2_048;
 
@@ -65,7 +65,7 @@ final class AgreedState extends BaseStateMachine {
     private final Office office;
     private final Function<@Nullable Place, Standing> standing;
 
-    /** The last place where the log could be cut; written by the thread that applies. */
+    /** The last applied entry that ends at a record boundary; written by the apply thread. */
     private volatile @Nullable Place reached;
 
     private volatile @Nullable Place kept;
@@ -73,7 +73,7 @@ final class AgreedState extends BaseStateMachine {
 
     /** Null until Ratis has opened it. */
     private volatile @Nullable EntryFolder folder;
-    /** Confined to the thread that applies. */
+    /** Confined to the apply thread. */
     private long unkeptBytes;
 
     AgreedState(
@@ -145,7 +145,7 @@ final class AgreedState extends BaseStateMachine {
         return -1;
     }
 
-    /** Deletes the entries that neither this member needs nor, probably, one that returns or joins. */
+    /** Purges the entries that neither this member needs nor, probably, one that returns or joins. */
     private void deleteEntries() throws IOException {
         long needless = Math.min(keep(), EntryFile.lastOld(directory.resolve(Place.FOLDER), KEPT_BYTES, KEPT_ENTRIES));
         if (needless >= 0) {
@@ -190,7 +190,7 @@ final class AgreedState extends BaseStateMachine {
         return CompletableFuture.completedFuture(Message.EMPTY);
     }
 
-    /** Says where this member is, and what it has, or does what another member asks for. */
+    /** Handles the RPCs between members. The default response is the status of this member. */
     @Override
     public CompletableFuture<Message> queryStale(Message request, long indexMin) {
         if (request.getContent().startsWith(GroupLink.PREFIX)) {
@@ -213,7 +213,7 @@ final class AgreedState extends BaseStateMachine {
             boolean alike = office.differs(words[2], Long.parseLong(words[0]), Long.parseLong(words[1]));
             return CompletableFuture.completedFuture(Message.valueOf(String.valueOf(alike)));
         }
-        // Who copied the first place would take itself for the founder.
+        // A member that copied the bootstrap index would bootstrap the cluster itself.
         Place place = Place.FIRST.equals(reached) ? null : reached;
         return CompletableFuture.completedFuture(
                 Message.valueOf(standing.apply(place).print()));
@@ -226,7 +226,7 @@ final class AgreedState extends BaseStateMachine {
         return (RuntimeException) failed;
     }
 
-    /** Whether this member leads, so that it has to load its state again when it is deposed. */
+    /** Whether this member leads, so that it has to load its state again when it steps down. */
     void leads(boolean now) {
         leads = now;
     }
@@ -303,7 +303,7 @@ final class AgreedState extends BaseStateMachine {
     @Override
     public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(RoleInfoProto role, TermIndex firstInLog) {
         office.needsCopy(Member.name(role.getFollowerInfo().getLeaderInfo().getId()));
-        // The server restarts for the copy. If that cannot begin, Ratis asks again after this failure.
+        // The server restarts for the full sync. If that cannot begin, Ratis asks again after this failure.
         return new CompletableFuture<TermIndex>().orTimeout(COPY_BEGIN_SECONDS_MAX, TimeUnit.SECONDS);
     }
 }

@@ -15,7 +15,10 @@ import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Checks that this server takes part in its cluster, and still may. It keeps the {@link Roll} and the spares. Thread-safe. */
+/**
+ * Checks that this server is still a valid member of its cluster. It owns the {@link Roll} and the spare registry.
+ * Thread-safe.
+ */
 final class Attendance implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(Attendance.class);
     private static final int COMPARISONS = 15;
@@ -31,7 +34,10 @@ final class Attendance implements Closeable {
     private final Roll roll = new Roll();
     private final Spares spares = new Spares();
     private final CountDownLatch closing = new CountDownLatch(1);
-    /** Whether this server has become a voter; until then, the roll can be about an earlier folder with its name. */
+    /**
+     * Whether this server has become a voter; until then, the match indexes can be about an earlier folder with its
+     * name.
+     */
     private volatile boolean seated;
     /** The last that were logged. Confined to the thread that checks. */
     private List<String> strangers = List.of();
@@ -49,10 +55,10 @@ final class Attendance implements Closeable {
     }
 
     /**
-     * Asks the others what this member has confirmed, before it takes part. They check their own folders by its question.
+     * Fetches this member's match index before it starts. The others check their own logs against the request.
      *
-     * @param last the last entry in its folder
-     * @throws MemberFolder.RolledBackException if the folder lacks some of that
+     * @param last its last log index
+     * @throws MemberFolder.RolledBackException if the log ends before the match index
      * @throws IOException if the cluster was recovered without this member
      */
     void ensureComplete(long last) throws IOException {
@@ -134,11 +140,11 @@ final class Attendance implements Closeable {
             division().ifPresent(this::compareWithRoll);
             return roll.print();
         }
-        // A later version asks.
+        // An RPC of a later version.
         return "";
     }
 
-    /** Notes what the members have confirmed. This one stops if it has started before those that know of its lost entries. */
+    /** Updates the match indexes. This member stops if it has started before those that know of its rollback. */
     private void compareWithRoll(RaftServer.Division division) {
         note(division);
         // First, because both grow.
@@ -213,12 +219,12 @@ final class Attendance implements Closeable {
         }
         // Ratis reports a removal only after it has closed, so the first check can come in between.
         if (stopped && wasStopped) {
-            throw new IOException("this member has stopped to take part in the cluster");
+            throw new IOException("the Raft server of this member has stopped");
         }
         wasStopped = stopped;
     }
 
-    /** Lets this server continue as a spare if one has taken its place; returns whether that is so. */
+    /** Lets this server continue as a spare if one has replaced it; returns whether that is so. */
     private boolean standsBy() {
         roll.exchangeWithOthers(group, self);
         if (!isReplaced()) {
@@ -275,7 +281,7 @@ final class Attendance implements Closeable {
                 roll.keep(seat.files(), folder());
             }
         } catch (IOException failed) {
-            LOG.warn("what the members have confirmed cannot be stored: {}", failed.getMessage());
+            LOG.warn("the match indexes cannot be stored: {}", failed.getMessage());
         } finally {
             if (last) {
                 closing.countDown();

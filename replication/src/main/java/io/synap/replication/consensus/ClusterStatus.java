@@ -19,7 +19,7 @@ import org.apache.ratis.protocol.GroupInfoReply;
  * A cluster at one moment. Immutable.
  *
  * @param leader the name of the leader; empty if none is known
- * @param term the number of the last election that is known
+ * @param term the highest known Raft term
  */
 public record ClusterStatus(String leader, long term, List<State> members) {
     /** What a member does in its cluster. */
@@ -29,7 +29,7 @@ public record ClusterStatus(String leader, long term, List<State> members) {
         VOTER,
         /** It only receives the data. */
         LEARNER,
-        /** It is a replica of a member, and can take the place of a voter. */
+        /** It is a replica of a member, and can replace a voter. */
         SPARE
     }
 
@@ -37,7 +37,7 @@ public record ClusterStatus(String leader, long term, List<State> members) {
      * One of the members.
      *
      * @param answers whether it has answered the server that asks, or the leader during the last seconds
-     * @param behind how many of the entries that were agreed on it has not applied; -1 if that is not known
+     * @param behind how many committed entries it has not applied; -1 if that is not known
      * @param silentMillis for how long it has not answered the leader; 0 if that is not known
      */
     public record State(Member member, Role role, boolean answers, long behind, long silentMillis) {}
@@ -75,7 +75,7 @@ public record ClusterStatus(String leader, long term, List<State> members) {
                         .toList());
     }
 
-    /** Who can lead instead of the leader, those with the newest data first. */
+    /** The candidates for a leadership transfer, the most up-to-date first. */
     public List<String> successors() {
         return members.stream()
                 .filter(each -> each.role() == Role.VOTER && each.answers())
@@ -86,7 +86,7 @@ public record ClusterStatus(String leader, long term, List<State> members) {
 
     /** Combines what some of the members say; there must be at least one. */
     static ClusterStatus of(Collection<GroupInfoReply> replies) {
-        // Who was cut off can still believe that it leads.
+        // A partitioned leader can still believe that it leads.
         GroupInfoReply best = replies.stream()
                 .max(Comparator.comparing(ClusterStatus::leads).thenComparingLong(ClusterStatus::termOf))
                 .orElseThrow();

@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** This server's membership in a cluster. Thread-safe. Ratis provides the log of entries, elections and their transport. */
+/** This server's Raft node. Thread-safe. Ratis provides the Raft log, leader election and the transport. */
 public final class Consensus implements AgreedLog.Proposer, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(Consensus.class);
     /** The transport of Ratis logs by itself. Kept here, because unused loggers lose their level. */
@@ -64,7 +64,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
     private static final String REMOVED = "consensus-removed";
     private static final String CURRENT = "current";
 
-    /** Where Ratis keeps the entry with the last list of members. */
+    /** Where Ratis keeps the last configuration entry. */
     private static final String MEMBERS = CURRENT + "/raft-meta.conf";
 
     private static final long HAND_OVER_MILLIS_MAX = 1_000;
@@ -89,13 +89,13 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
     }
 
     /**
-     * Starts the membership. A directory without a place takes part only when all others are new too; otherwise it may have been
-     * a member that has lost what it had confirmed, so it needs a copy first.
+     * Starts the node. A directory without an applied index votes only if all others are new too; otherwise it may have
+     * lost acknowledged entries, so it needs a full sync first.
      *
      * @param name the name of this member
      * @param host the address to listen on
-     * @param keepsData whether the cluster can begin with the data of this server
-     * @param standing what other members are told, with the place that was reached
+     * @param keepsData whether the cluster can be bootstrapped with the data of this server
+     * @param standing builds this member's status from its applied index
      */
     public static Consensus start(
             Group group,
@@ -113,7 +113,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         Fence.ensureOpen(data.files(), directory);
         RaftGroupId id = idOf(data.files(), directory);
         Place place = placeOf(data, id, keepsData, group, name);
-        // Others join when they have a copy of what lies before the first entry.
+        // The others get the data before the first entry by a full sync, and join then.
         boolean alone = Place.FIRST.equals(place);
         boolean entered = id != null && seat.isJoining();
         Member self = group.member(name);
@@ -187,7 +187,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         joining.start();
     }
 
-    /** The place of a directory; the first one if the cluster begins with its data. */
+    /** The applied index of a directory; the bootstrap index if the cluster begins with its data. */
     private static @Nullable Place placeOf(
             Source data, @Nullable RaftGroupId id, boolean keepsData, Group group, String name) throws IOException {
         Place place = Place.of(data.files(), data.directory());
@@ -209,7 +209,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         return Place.FIRST;
     }
 
-    /** The cluster's own list of members counts, and not that of the configuration, which can be older. */
+    /** The Raft configuration overrides cluster.nodes, which can be older. */
     private void learnMembers(RaftGroupId id, Member self, Office office) throws IOException {
         Collection<RaftPeer> members = server.getDivision(id).getRaftConf().getCurrentPeers();
         for (RaftPeer each : members) {
@@ -218,7 +218,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
             }
         }
         if (members.size() > 1 && group.others(self.name()).isEmpty()) {
-            LOG.warn("cluster.nodes names only this server, so with an empty folder it would found a second cluster;"
+            LOG.warn("cluster.nodes names only this server, so an empty folder would bootstrap a second cluster;"
                     + " add the other members");
         }
         group.has(members);
@@ -247,15 +247,15 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         RaftClientReply reply = server.groupManagement(
                 GroupManagementRequest.newAdd(client, server.getId(), calls.incrementAndGet(), into, true));
         if (!reply.isSuccess()) {
-            throw new IOException("this server cannot take part in the cluster", reply.getException());
+            throw new IOException("this server cannot join the Raft group", reply.getException());
         }
     }
 
     /**
-     * Takes over the members with a copy of their data, because the directory never gets the entries that have changed them since it
-     * took part. Does nothing for a directory that has not taken part yet.
+     * Stores the Raft configuration after a full sync, which skips the configuration entries. Does nothing for a
+     * directory without a Raft log.
      *
-     * @param place what the copy contains
+     * @param place what the full sync contains
      */
     public static void takeMembers(Source data, String self, Place place, ClusterStatus status) throws IOException {
         Path directory = data.directory();
@@ -292,12 +292,12 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         return Group.members(ProtoUtils.toRaftPeers(stored.getPeersList()));
     }
 
-    /** Where a directory has the entries and votes of its cluster. */
+    /** The Raft storage directory, with the log and the vote. */
     static Path folder(Path directory, RaftGroupId id) {
         return directory.resolve(Place.FOLDER).resolve(id.getUuid().toString());
     }
 
-    /** The number of the cluster that a directory belongs to; null if it belongs to none. */
+    /** The id of the cluster that a directory belongs to; null if it belongs to none. */
     static @Nullable RaftGroupId idOf(FileStore files, Path directory) throws IOException {
         Path folder = directory.resolve(Place.FOLDER);
         if (!files.exists(folder)) {
@@ -321,7 +321,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         properties.set(
                 RaftServerConfigKeys.REMOVED_GROUPS_DIR_KEY,
                 directory.resolve(REMOVED).toString());
-        // Composed appends can confirm entries that a member does not have on its disk.
+        // Composed appends can acknowledge entries that a member does not have on its disk.
         properties.setBoolean(RaftServerConfigKeys.Log.APPEND_ENTRIES_COMPOSE_ENABLED_KEY, false);
         properties.setBoolean(RaftServerConfigKeys.Log.Appender.INSTALL_SNAPSHOT_ENABLED_KEY, false);
         properties.set(RaftServerConfigKeys.Rpc.TIMEOUT_MIN_KEY, "1s");
@@ -329,7 +329,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MIN_KEY, "1s");
         properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MAX_KEY, "2s");
         properties.set(RaftServerConfigKeys.Rpc.SLOWNESS_TIMEOUT_KEY, "10s");
-        // Above the timeout: a busy machine is no reason to give up leading.
+        // Above the timeout: a busy machine is no reason to step down.
         properties.set(RaftServerConfigKeys.SLEEP_DEVIATION_THRESHOLD_KEY, "10s");
         // By default Ratis stops for good after a pause of a minute, as in a machine that was suspended.
         properties.set(RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, "3650d");
@@ -344,35 +344,33 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         // meanwhile.
         properties.set(RaftServerConfigKeys.Log.Appender.RETRY_POLICY_KEY, "1ms,10, 200ms,1000000");
         GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, OUTSTANDING_APPENDS_MAX);
-        // Each entry would be followed by one that says how far the members agree, which they learn from the leader as
-        // well.
+        // Each entry would be followed by one with the commit index, which followers learn from the leader anyway.
         properties.setBoolean(RaftServerConfigKeys.Log.LOG_METADATA_ENABLED_KEY, false);
-        // AgreedState decides when a place is kept and entries are deleted; Ratis asks for a place only when it stops.
+        // RaftStateMachine decides when to checkpoint and purge; Ratis takes a snapshot only when it stops.
         properties.setInt(RaftServerConfigKeys.Log.PURGE_GAP_KEY, 1);
         properties.setBoolean(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_ENABLED_KEY, true);
         properties.setLong(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_THRESHOLD_KEY, Long.MAX_VALUE);
         // Ratis keeps each reply on the heap for this time, and no entry is proposed twice.
         properties.set(RaftServerConfigKeys.RetryCache.EXPIRY_TIME_KEY, "1s");
-        // AgreedLog has gathered the records of an entry already. Without any wait, a member whose disk stalls would
-        // get
-        // heartbeats without a pause.
+        // ReplicatedLog has batched the records of an entry already. Without any wait, a member whose disk stalls would
+        // get heartbeats without a pause.
         properties.set(RaftServerConfigKeys.Log.Appender.WAIT_TIME_MIN_KEY, "200us");
         return properties;
     }
 
-    /** What this member knows by itself. It answers at once. */
+    /** This member's local view of the cluster. It does not block. */
     public ClusterStatus status() throws IOException {
         return ClusterStatus.of(List.of(server.getGroupInfo(
                 new GroupInfoRequest(client, server.getId(), group.raft().getGroupId(), calls.incrementAndGet()))));
     }
 
     /**
-     * Lets another member lead. Everything that this one has executed must be agreed on.
+     * Transfers the leadership. Everything that this one has executed must be committed.
      *
      * @return whether this member leads no more
      */
     public boolean handOver(String successor) throws IOException {
-        // Late answers to this leadership are of no interest.
+        // Late responses to this leadership are of no interest.
         client = ClientId.randomId();
         state.leads(false);
         RaftClientReply reply = server.transferLeadership(new TransferLeadershipRequest(
@@ -390,7 +388,7 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         boolean leads = server.getDivision(group.raft().getGroupId()).getInfo().isLeader();
         state.leads(leads);
         if (leads) {
-            LOG.warn("{} does not take over", successor, reply.getException());
+            LOG.warn("the leadership transfer to {} has failed", successor, reply.getException());
         }
         return !leads;
     }
@@ -417,12 +415,12 @@ public final class Consensus implements AgreedLog.Proposer, Closeable {
         }
     }
 
-    /** What is agreed on comes back by the log of entries. A refusal ends the leadership, and a reply says nothing else. */
+    /** Commits arrive through the state machine. A failure makes the leader step down; a success means nothing. */
     private void answered(@Nullable RaftClientReply reply, @Nullable Throwable failure) {
         if (failure != null) {
             log.depose(failure);
         } else if (reply != null && !reply.isSuccess()) {
-            log.depose(new IOException("the members refuse an entry", reply.getException()));
+            log.depose(new IOException("Raft has rejected a proposal", reply.getException()));
         }
     }
 

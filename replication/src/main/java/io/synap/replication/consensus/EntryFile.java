@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file to which Ratis appends entries. A member that was killed, or lost power, may leave the last one incomplete,
- * with zeros for what was not written. It was not confirmed, so it can be removed; Ratis itself would refuse to start.
+ * A segment file of the Raft log. A member that was killed, or lost power, may leave the last one incomplete, with
+ * zeros for what was not written. It was not acknowledged, so it can be removed; Ratis itself would refuse to start.
  */
 final class EntryFile {
     @FunctionalInterface
@@ -55,8 +55,8 @@ final class EntryFile {
     }
 
     /**
-     * Removes incomplete entries at the end, and the file if the data directory has everything in it and later entries, from a copy:
-     * Ratis would append the next entry to it and fail, because those between are missing.
+     * Removes incomplete entries at the end, and the file if the data directory has everything in it and later entries,
+     * from a full sync: Ratis would append the next entry to it and fail, because those between are missing.
      *
      * @param folder where Ratis keeps its files
      * @param applied the last entry that the data directory contains; -1 for none
@@ -75,7 +75,7 @@ final class EntryFile {
             long next = first + new EntryFile(each).repair(applied - first);
             last = Math.max(last, next - 1);
             if (next <= applied) {
-                LOG.info("{} is not needed any more, because this server has a copy of later data", each);
+                LOG.info("{} is not needed any more, because a full sync has replaced its entries", each);
                 Files.delete(each);
             }
         }
@@ -252,7 +252,7 @@ final class EntryFile {
         return false;
     }
 
-    /** Whether there is an intact entry after it. A disk can write those that were not confirmed in any order. */
+    /** Whether there is an intact entry after it. A disk can write those that were not acknowledged in any order. */
     private boolean isFollowed(Entry entry) {
         return entry.end() < bytes.length && entry(entry.end()).isIntact();
     }

@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The folder in which Ratis keeps entries and votes. Thread-safe. Ratis syncs their files, but never the folder. So a power cut could
- * remove a new file of entries, or bring back the vote and the term from before an election.
+ * Fsyncs the Raft storage directory. Thread-safe. Ratis syncs only its files, so a power cut could remove a new
+ * segment, or bring back the vote and the term from before an election.
  */
 final class EntryFolder {
 

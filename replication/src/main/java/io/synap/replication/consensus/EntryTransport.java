@@ -15,8 +15,8 @@ import org.apache.ratis.util.TimeDuration;
 /**
  * The gRPC transport of Ratis, with a {@link TermGuard}. Ratis creates this class by its name. No state.
  *
- * <p>While a member reads nothing, its leader polls the connection. Ratis would do that as often as it may send entries: 5,000 times a
- * second, for as long as the member is away.
+ * <p>While a member reads nothing, its leader polls the connection. Ratis would do that as often as it may send
+ * entries: 5,000 times a second, for as long as the member is unreachable.
  */
 final class EntryTransport implements RpcType {
     /** The parameter that has the guard. */

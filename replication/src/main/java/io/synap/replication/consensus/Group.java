@@ -39,8 +39,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The members of a cluster, and what they answer: at first those that the configuration names, then those that the cluster itself
- * names. Thread-safe; the questions wait.
+ * Sends RPCs to the members of one Raft group: at first those of cluster.nodes, then those of the Raft configuration.
+ * Thread-safe; the RPCs block.
  */
 public final class Group {
     /**
@@ -50,17 +50,17 @@ public final class Group {
      */
     public record Tls(File key, File certificate, File authorities) {}
 
-    /** How far the cluster of a server is. */
+    /** How far the bootstrap of a server's cluster is. */
     public enum Stage {
         /** The server belongs to none. */
         NONE,
         /** It waits for the first election. */
         FOUNDING,
-        /** It knows of entries. */
+        /** It has log entries. */
         EXISTS
     }
 
-    /** Another server wants to found a cluster with other members. */
+    /** Another server wants to bootstrap a cluster with other members. */
     static final class OtherListException extends IOException {
         OtherListException(String name) {
             super(name
@@ -70,13 +70,13 @@ public final class Group {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(Group.class);
-    /** Begins the request to hand over the leadership; the number of the client follows. */
+    /** The prefix of a leadership transfer request; the client id follows. */
     static final String HAND_OVER = "hand over ";
 
     /** As {@link #HAND_OVER}, with the successor first. A version that does not know it responds with its {@link Standing}. */
     static final String TRANSFER_TO = "transfer to ";
 
-    /** Begins the question of a member whose data differs; the term, the number of the entry, and its name follow. */
+    /** The prefix of a divergence report; the term, the entry number and the member's name follow. */
     static final String DIFFERS = "differs ";
 
     private static final long ANSWER_MILLIS_MAX = 1_000;
@@ -90,7 +90,7 @@ public final class Group {
 
     public Group(List<Member> members, @Nullable Tls tls) {
         this.tls = tls;
-        // Only the founder's number counts; the others take it over.
+        // Only the bootstrap member's id counts; the others adopt it.
         this.raft = RaftGroup.valueOf(RaftGroupId.randomId(), peers(members));
     }
 
@@ -114,12 +114,12 @@ public final class Group {
                 .toList();
     }
 
-    /** The member that chooses the number of a new cluster. */
+    /** The member that chooses the id of a new cluster. */
     String founder() {
         return members().getFirst().name();
     }
 
-    /** The members that found a new cluster. Further ones stand by. */
+    /** The voters of a new cluster. Further members become spares. */
     List<Member> founders() {
         return members().stream().limit(Seat.VOTERS_MAX).toList();
     }
@@ -170,19 +170,19 @@ public final class Group {
         return RaftGroup.valueOf(raft.getGroupId(), peers(first));
     }
 
-    /** The cluster has this number; its members are not known yet. */
+    /** Sets the cluster id; the members are not known yet. */
     void is(RaftGroupId id) {
         raft = RaftGroup.valueOf(id, raft.getPeers());
     }
 
-    /** The cluster has these members; none if it does not know them yet. */
+    /** Sets the members, unless the list is empty. */
     void has(Collection<RaftPeer> members) {
         if (!members.isEmpty()) {
             raft = RaftGroup.valueOf(raft.getGroupId(), members);
         }
     }
 
-    /** The cluster has the voters of this status. For a server that does not receive its entries. */
+    /** Sets the members to the voters of this status. For a server that receives no entries. */
     public void has(ClusterStatus status) {
         has(peers(status.voters()));
     }
@@ -221,13 +221,13 @@ public final class Group {
         }
     }
 
-    /** What a member says about itself. */
+    /** Fetches the status of a member. */
     public Standing ask(String name) throws IOException {
         return Standing.parse(ask(name, Message.EMPTY, REPLY_TIME_MAX));
     }
 
     /**
-     * Lets another member lead, if this one does.
+     * Transfers the leadership, if this member leads.
      *
      * @param client the connection of the client of that member that wants it; 0 for none
      */
@@ -275,14 +275,14 @@ public final class Group {
         return Spare.parse(consult(leader, Spare.QUESTION));
     }
 
-    /** Asks a member about other servers. The answer is empty if its version does not know the question. */
+    /** Sends a membership RPC. The response is empty if the member's version does not know it. */
     String consult(String name, String question) throws IOException {
         return ask(name, client -> consult(client, member(name), question));
     }
 
     static String consult(RaftClient client, Member member, String question) throws IOException {
         Message request = Message.valueOf(GroupLink.PREFIX.toStringUtf8() + Reception.PREFIX + question);
-        // A member that has just started answers too, although it knows of no entry that was agreed on.
+        // A member that has just started responds too, although it has no commit index yet.
         String answer = send(client, member, request, -1);
         return answer.startsWith(Reception.PREFIX) ? answer.substring(Reception.PREFIX.length()) : "";
     }
@@ -291,7 +291,7 @@ public final class Group {
         return ask(name, patience, client -> send(client, member(name), request, 0));
     }
 
-    /** @param agreedMin the member refuses unless it knows that this entry was agreed on */
+    /** @param agreedMin the member refuses if its commit index is lower */
     static String send(RaftClient client, Member member, Message request, long agreedMin) throws IOException {
         RaftClientReply reply = client.io().sendStaleRead(request, agreedMin, member.id());
         if (!reply.isSuccess()) {
@@ -394,7 +394,7 @@ public final class Group {
     }
 
     /**
-     * Changes the members, if they have not changed in the meantime. A new one has to catch up first.
+     * Changes the Raft configuration by compare-and-set. A new member has to catch up first.
      *
      * @throws IOException if the leader refuses, or is none any more
      */

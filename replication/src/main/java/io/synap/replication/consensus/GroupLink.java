@@ -9,12 +9,12 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * A connection to a member of another group, which stays open for many questions. {@link Office#answer} answers them. Confined to
- * one thread.
+ * A persistent RPC connection to a member of another shard group. {@link Office#answer} handles the requests. Confined
+ * to one thread.
  */
 public final class GroupLink implements Closeable {
 
-    /** Begins each question. */
+    /** Begins each request. */
     static final ByteString PREFIX = ByteString.copyFromUtf8("group ");
 
     private final RaftClient client;
@@ -25,7 +25,7 @@ public final class GroupLink implements Closeable {
         this.member = member;
     }
 
-    /** @throws IOException if there is no answer in time; the member can still receive the question later */
+    /** @throws IOException if there is no response in time; the member can still receive the request later */
     public ByteBuffer ask(byte[] question) throws IOException {
         try {
             Message message = Message.valueOf(PREFIX.concat(ByteString.copyFrom(question)));

@@ -7,7 +7,7 @@ import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Explains why a member seems to be away if the reason is a certificate. Thread-safe. */
+/** Warns if a member is unreachable because of a TLS certificate. Thread-safe. */
 final class Handshakes {
     private static final Logger LOG = LoggerFactory.getLogger(Handshakes.class);
     private static final int CAUSES_MAX = 20;

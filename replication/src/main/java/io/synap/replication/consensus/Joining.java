@@ -13,26 +13,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The first minutes of a server that does not take part yet: it founds the cluster together with the others, or joins the one that
- * exists. One thread runs it, and any can close it.
+ * Bootstraps a cluster together with the other servers, or joins the existing one. One thread runs it, and any can
+ * close it.
  *
- * <p>A server without data may have been a member that has lost what it had confirmed. So it does not count as one until it has a
- * copy, and the leader has confirmed that it has caught up.
+ * <p>A server without data may be a member that has lost acknowledged entries. So it votes only after a full sync, when
+ * the leader has confirmed that it has caught up.
  */
 final class Joining implements AutoCloseable {
-    /** Lets this server take part in a group. */
+    /** Adds a Raft group to the local Ratis server. */
     @FunctionalInterface
     interface Entry {
         void enter(RaftGroup group) throws IOException;
     }
 
-    /** @param founder is used instead of the entry if the cluster is new */
+    /** @param founder is used instead of {@code join} if the cluster is new */
     record Entries(Entry founder, Entry entry) {}
 
     /** How far the folder of this server has come. */
     enum Start {
         EMPTY,
-        /** It has a copy of the data of another member. */
+        /** It has completed a full sync from another member. */
         COPIED,
         /** It also accepts the entries of the leader; the server was stopped while it joined. */
         ENTERED;
@@ -139,7 +139,7 @@ final class Joining implements AutoCloseable {
         }
     }
 
-    /** Returns whether this server takes part. */
+    /** Returns whether this server is a voter. */
     private boolean look() throws IOException {
         pauseMillis = LOOK_MILLIS;
         List<Member> away = new ArrayList<>();
@@ -150,7 +150,7 @@ final class Joining implements AutoCloseable {
             try {
                 found = group.find(other);
             } catch (Group.OtherListException wrong) {
-                warn("the cluster cannot be founded: " + wrong.getMessage());
+                warn("the cluster cannot be bootstrapped: " + wrong.getMessage());
                 return false;
             } catch (IOException silent) {
                 LOG.debug("{} does not answer yet", other.name(), silent);
@@ -169,16 +169,16 @@ final class Joining implements AutoCloseable {
             return false;
         }
         if (!founding && first) {
-            warn("a spare founds no cluster; start the others with a list that does not name it (cluster.nodes)");
+            warn("a spare bootstraps no cluster; start the others with a list that does not name it (cluster.nodes)");
         }
         List<Member> founders = group.founders();
         if (!founding || !founders.contains(self)) {
             return false;
         }
         RaftGroup founded = group.only(founders);
-        LOG.info("founding the cluster {}", founded);
+        LOG.info("bootstrapping the cluster {}", founded);
         if (seat.spare()) {
-            LOG.warn("this server votes, because the founders have it in cluster.nodes; to let it stand by, remove it"
+            LOG.warn("this server votes, because the others have it in cluster.nodes; to let it stand by, remove it"
                     + " ('./synap cluster remove') and start it with an empty folder");
         }
         warnIfEven(founders.size());
@@ -223,7 +223,7 @@ final class Joining implements AutoCloseable {
         ensureUnderstood(status.leader());
         try {
             if (listed != null) {
-                LOG.info("this server has lost its data, so it does not vote until it has a copy");
+                LOG.info("this server has lost its data, so it does not vote before a full sync");
                 seat.returns();
                 group.change(status.without(self.name()), status);
                 return false;
@@ -232,7 +232,7 @@ final class Joining implements AutoCloseable {
             if (vacancy.isPresent()) {
                 take(vacancy.get(), status);
             } else {
-                // Then this server restarts as a replica, unless the copy cannot begin.
+                // Then this server restarts as a replica, unless the full sync cannot begin.
                 office.needsCopy(status.leader());
                 pauseMillis = AGAIN_MILLIS;
             }
@@ -244,8 +244,8 @@ final class Joining implements AutoCloseable {
     }
 
     /**
-     * The leader makes the change in one step, when this server has caught up, and only if the voters are still those of the status. So
-     * of two servers that want one place, the second is refused.
+     * The leader makes the change in one step, when this server has caught up, and only if the voters are still those
+     * of the status. So of two servers that want one vacancy, the second is refused.
      */
     private void take(Seat.Vacancy vacancy, ClusterStatus status) throws IOException {
         if (!entered) {
@@ -254,12 +254,12 @@ final class Joining implements AutoCloseable {
             entered = true;
         }
         if (!vacancy.lost().isEmpty()) {
-            LOG.warn("{} has not answered the leader for too long, so this server takes its place", vacancy.lost());
+            LOG.warn("{} has not answered the leader for too long, so this server replaces it", vacancy.lost());
             attendance.announceReplacement(vacancy.lost(), status.leader());
         }
         group.change(Stream.concat(vacancy.staying().stream(), Stream.of(self)).toList(), status);
         if (!vacancy.lost().isEmpty()) {
-            // It can have returned, and confirmed an entry meanwhile.
+            // It can have returned, and acknowledged an entry meanwhile.
             attendance.announceReplacement(vacancy.lost(), status.leader());
         }
     }

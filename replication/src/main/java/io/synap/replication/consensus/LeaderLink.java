@@ -6,7 +6,7 @@ import java.util.List;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.protocol.Message;
 
-/** The connection of a spare to the member that it takes for the leader. It stays open for many questions. Confined to one thread. */
+/** The persistent RPC connection of a spare to the presumed leader. Confined to one thread. */
 public final class LeaderLink implements Closeable {
     private final Group group;
     private final Member leader;
@@ -29,12 +29,12 @@ public final class LeaderLink implements Closeable {
                 open.getGroupManagementApi(leader.id()).info(group.raft().getGroupId()))));
     }
 
-    /** What it says about itself. */
+    /** Fetches the leader's own status. */
     public Standing standing() throws IOException {
         return ask(open -> Standing.parse(Group.send(open, leader, Message.EMPTY, 0)));
     }
 
-    /** Tells it that a spare runs; returns all spares that it knows. */
+    /** Sends the heartbeat of a spare; returns all spares that the leader knows. */
     public List<Spare> report(Spare self) throws IOException {
         return ask(open -> Spare.parse(Group.consult(open, leader, Spare.QUESTION + Spare.print(List.of(self)))));
     }

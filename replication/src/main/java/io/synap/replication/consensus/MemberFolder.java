@@ -21,7 +21,7 @@ import org.apache.ratis.protocol.exceptions.ChecksumException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lets a member join again that cannot start with its folder. No state. */
+/** Quarantines the files of a member that cannot start, so that it can rejoin. No state. */
 public final class MemberFolder {
     /** The cluster knows a member under another address than its configuration. */
     static final class MovedException extends IOException {
@@ -31,11 +31,11 @@ public final class MemberFolder {
         }
     }
 
-    /** The folder lacks entries that its member has confirmed, so its votes could lose acknowledged writes. */
+    /** The folder lacks entries that its member has acknowledged, so its votes could lose acknowledged writes. */
     static final class RolledBackException extends IOException {
         RolledBackException(long last, long confirmed) {
-            super("the folder of this server was put back from an earlier state: it ends with entry " + last
-                    + ", and this member has confirmed entry " + confirmed
+            super("the folder of this server was rolled back to an earlier state: it ends with entry " + last
+                    + ", and this member has acknowledged entry " + confirmed
                     + "\nStart it again when the others have a leader; it then copies their data.");
         }
     }
@@ -48,8 +48,8 @@ public final class MemberFolder {
     private MemberFolder() {}
 
     /**
-     * Puts aside what has kept a member from starting, if the others continue without it. Otherwise the folder can be the last one
-     * with some writes, and stays as it is.
+     * Quarantines what has kept a member from starting, if the others continue without it. Otherwise the folder can be
+     * the last one with some writes, and stays as it is.
      *
      * @param group as the configuration names it
      * @param failure why the start has failed; nothing of it may run any more

@@ -4,29 +4,29 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What a member does in its cluster, as the other members see it. Called by the threads of the consensus; must not wait. */
+/** Receives the Raft role changes and RPCs of a member. Called by Ratis' threads; must not block. */
 public interface Office {
-    /** This member leads from here on: its state contains everything that was agreed on. */
+    /** This member is the leader, and has applied all committed entries. */
     void leads(long term);
 
     /** Another member leads; null if nobody does, or if it is not known. */
     void follows(@Nullable String leader);
 
-    /** This member does not lead any more. */
+    /** This member has stepped down. */
     void deposed();
 
     /**
-     * Another member shall lead instead of this one. Completes when it does, or at once if this member does not lead.
+     * Transfers the leadership. Completes when another member leads, or at once if this member does not lead.
      *
      * @param client the connection of the client of this member that wants it; 0 for none
      * @param successor empty for any voter
      */
     CompletableFuture<Void> handOver(long client, String successor);
 
-    /** This member leads, and has not reached another one for some time. */
+    /** This leader has not reached a follower for some time. */
     void misses(String member);
 
-    /** This member is so far behind that it needs a copy of that member's data. */
+    /** This member lags so far that it needs a full sync from that member. */
     void needsCopy(String member);
 
     /**
@@ -37,9 +37,9 @@ public interface Office {
      */
     boolean differs(String member, long term, long number);
 
-    /** Answers a server of another group, see {@link GroupLink}. */
+    /** Handles an RPC of another shard group, see {@link GroupLink}. */
     CompletableFuture<byte[]> answer(ByteBuffer question);
 
-    /** This member can take no further part before it starts again. */
+    /** This member has failed, and must restart. */
     void failed(Throwable reason);
 }

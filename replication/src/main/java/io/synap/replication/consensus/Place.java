@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Up to where a directory contains what the members have agreed on. It can contain more. Immutable.
+ * The last Raft term and index applied to a data directory. It can contain more. Immutable.
  *
  * @param term the term of the entry
  * @param index the entry's index
@@ -25,10 +25,10 @@ public record Place(
         long number,
         @Nullable SequenceVector sequences) {
     static final String NAME = "AGREED";
-    /** The folder of a data directory for the entries and votes of the cluster. */
+    /** The subdirectory for the Raft log and the vote. */
     static final String FOLDER = "consensus";
 
-    /** The place of data that is older than the cluster. */
+    /** The index of data that is older than the cluster. */
     static final Place FIRST = new Place(0, 0, 0, 0, null);
 
     private static final String TITLE = "synap-agreed 1\n";
@@ -39,7 +39,7 @@ public record Place(
         return Files.exists(directory.resolve(FOLDER)) || Files.exists(directory.resolve(NAME));
     }
 
-    /** The place of a directory; null if it belongs to no cluster. */
+    /** The applied index of a directory; null if it belongs to no cluster. */
     static @Nullable Place of(FileStore files, Path directory) throws IOException {
         Path path = directory.resolve(NAME);
         if (!files.exists(path)) {
@@ -82,7 +82,7 @@ public record Place(
         return Long.parseLong(line.substring(line.indexOf(' ') + 1));
     }
 
-    /** Stores the place durably. What it says must be durable before. */
+    /** Stores the index durably. The data up to it must be durable before. */
     public void keep(FileStore files, Path directory) throws IOException {
         TextFile.write(files, directory, NAME, TITLE + print());
     }

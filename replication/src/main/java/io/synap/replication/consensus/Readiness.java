@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the term of a leader that cannot serve. Its heartbeats prevent elections, so it would stop the whole cluster. A leader serves only
- * after it has applied all earlier entries, and Ratis agrees on no entry before the leader's own disk has it. One check runs at a time.
+ * Makes a stalled leader step down. Its heartbeats prevent elections, so it would stop the whole cluster. A leader
+ * serves only after it has applied all earlier entries, and Ratis commits no entry before the leader's own disk has it.
+ * One check runs at a time.
  */
 final class Readiness {
     private static final Logger LOG = LoggerFactory.getLogger(Readiness.class);
@@ -51,7 +52,7 @@ final class Readiness {
                     : log.getNextIndex() - 1 > applied;
             String obstacle = afterSecond(member.getInfo().isLeaderReady(), applied, owes);
             if (obstacle != null && member.getRaftConf().getCurrentPeers().size() > 1) {
-                LOG.warn("this server {}, so it lets another member lead", obstacle);
+                LOG.warn("this server {}, so it steps down", obstacle);
                 stepDown(member);
             }
             checkLater(running, term);
@@ -93,7 +94,7 @@ final class Readiness {
                 throw reply.getException();
             }
         } catch (IOException failed) {
-            LOG.warn("this server cannot end its term", failed);
+            LOG.warn("this server cannot step down", failed);
         }
     }
 }

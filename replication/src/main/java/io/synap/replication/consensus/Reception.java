@@ -6,9 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Takes what is about the list of members away from an office, and passes on everything else. Thread-safe. */
+/** Handles membership RPCs and delegates all other calls. Thread-safe. */
 final class Reception implements Office {
-    /** Begins the questions that members and spares have about each other, and the answers. */
+    /** The prefix of membership requests and responses. */
     static final String PREFIX = "about members: ";
 
     private static final ByteBuffer PREFIX_BYTES = StandardCharsets.UTF_8.encode(PREFIX);
@@ -21,7 +21,7 @@ final class Reception implements Office {
         this.office = office;
     }
 
-    /** Sets what answers the questions that begin with {@link #PREFIX}. It must not wait. */
+    /** Sets the handler of requests with {@link #PREFIX}. It must not block. */
     void answerBy(UnaryOperator<String> present) {
         answers = present;
     }

@@ -10,7 +10,10 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
-/** Lets the replies of Ratis to other members promise only what is on the disk. Thread-safe; called by the threads of Ratis. */
+/**
+ * Lets RequestVote and AppendEntries replies promise only what is on the disk. Thread-safe; called by the threads of
+ * Ratis.
+ */
 final class Replies implements ServerInterceptor {
 
     private final AgreedState state;
@@ -44,11 +47,11 @@ final class Replies implements ServerInterceptor {
     }
 
     /**
-     * Ratis confirms entries that it receives a second time at once, also if they still wait for the disk. And it can report the
-     * leader's last agreed entry as its own, so that the {@link Roll} would later take the folder for one that was put back.
+     * Ratis acknowledges entries that it receives a second time at once, also if they still wait for the disk. And it
+     * can report the leader's commit index as its own, so that the {@link Roll} would later report a rollback.
      *
      * @param stored the last entry on the disk
-     * @param agreed the last of these that is known to be agreed on
+     * @param agreed the last of these that is known to be committed
      */
     static AppendEntriesReplyProto limited(AppendEntriesReplyProto reply, long stored, long agreed) {
         if (reply.getMatchIndex() > stored) {

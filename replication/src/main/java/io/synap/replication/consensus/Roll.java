@@ -15,12 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the members remember about each other: up to which entry each has confirmed the log, and at which entry a spare has replaced
- * it. A folder cannot tell by itself that it was put back from an earlier state, but the others can. Thread-safe. The numbers only
- * grow, so members merge their rolls in any order.
+ * For each member, the highest committed index that it has acknowledged, and the index at which a spare replaced it. A
+ * member cannot detect a rollback of its own directory, but the others can. Thread-safe. The indexes only grow, so
+ * members merge them in any order.
  */
 final class Roll {
-    /** Begins the question with which two members exchange their rolls. */
+    /** The prefix of the RPC that exchanges match indexes. */
     static final String QUESTION = "roll\n";
 
     private static final Logger LOG = LoggerFactory.getLogger(Roll.class);
@@ -35,7 +35,7 @@ final class Roll {
     /** Guarded by this. */
     private final Map<String, Long> indexes = new TreeMap<>();
 
-    /** The roll of another member. */
+    /** Fetches the indexes of another member. */
     static Roll of(Group group, String member) throws IOException {
         Roll roll = new Roll();
         roll.exchange(group, member);
@@ -62,7 +62,7 @@ final class Roll {
         merge(group.consult(member, QUESTION + print()));
     }
 
-    /** Exchanges the roll with all other members that answer, at the same time. */
+    /** Exchanges the indexes with all other members that answer, at the same time. */
     void exchangeWithOthers(Group group, String self) {
         group.askOthers(self, other -> exchange(group, other.name()));
     }
@@ -89,19 +89,19 @@ final class Roll {
         }
     }
 
-    /** A member has said that its disk has the entries up to this one, and that they are agreed on. */
+    /** A member has said that its disk has the entries up to this one, and that they are committed. */
     void confirms(String member, long index) {
         if (index >= 0) {
             note(CONFIRMED + member, index);
         }
     }
 
-    /** The last entry that a member is known to have confirmed; -1 for none. */
+    /** The last entry that a member is known to have acknowledged; -1 for none. */
     synchronized long confirmed(String member) {
         return indexes.getOrDefault(CONFIRMED + member, -1L);
     }
 
-    /** A spare takes the place of a member now. */
+    /** A spare replaces a member now. */
     synchronized void replace(String member) {
         note(REPLACED + member, highest());
     }
@@ -116,7 +116,10 @@ final class Roll {
         return indexes.values().stream().reduce(0L, Math::max);
     }
 
-    /** Whether a spare has started to replace a member, and that member has neither confirmed anything nor was removed later. */
+    /**
+     * Whether a spare has started to replace a member, and that member has neither acknowledged anything nor was
+     * removed later.
+     */
     synchronized boolean isReplaced(String member) {
         long replaced = indexes.getOrDefault(REPLACED + member, Long.MIN_VALUE);
         return replaced >= confirmed(member) && replaced > indexes.getOrDefault(REMOVED + member, -1L);

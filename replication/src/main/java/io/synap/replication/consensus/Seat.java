@@ -10,18 +10,17 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides whether a server that does not vote becomes a voter, or stands by. Files of its directory say how far it has come.
- * Thread-safe.
+ * Decides whether a non-voting server becomes a voter or stays a spare. Marker files record its progress. Thread-safe.
  *
- * @param spare whether it leaves a free place to others
- * @param replaceSeconds after how long it replaces a voter that does not answer the leader; 0 for never
+ * @param spare whether it leaves a vacancy to others
+ * @param replaceSeconds after how long it replaces an unreachable voter; 0 for never
  */
 public record Seat(FileStore files, Path directory, boolean spare, int replaceSeconds) {
     /**
-     * A place for a further voter.
+     * An opening for a further voter.
      *
      * @param staying the voters that stay
-     * @param lost the name of the voter that is replaced; empty if the place is free
+     * @param lost the name of the voter that is replaced; empty if none is
      */
     public record Vacancy(List<Member> staying, String lost) {}
 
@@ -39,11 +38,11 @@ public record Seat(FileStore files, Path directory, boolean spare, int replaceSe
 
     /** Exists from before the directory accepts entries until it has the one that makes it a voter. */
     private static final String JOINING = "JOINING";
-    /** Exists while a voter that has lost its data is on the way back to its place. */
+    /** Exists while a voter that has lost its data rejoins. */
     private static final String RETURNING = "RETURNING";
 
     /**
-     * The place that this server can take now.
+     * The vacancy that this server can fill now.
      *
      * @param status does not list this server
      * @throws IOException if the leader does not answer
@@ -83,7 +82,7 @@ public record Seat(FileStore files, Path directory, boolean spare, int replaceSe
         TextFile.write(files, directory, JOINING, "synap-joining 1\n");
     }
 
-    /** This server gives up its place, and takes it again even if it is a spare. */
+    /** This server leaves the voters, and is promoted again even if it is a spare. */
     void returns() throws IOException {
         TextFile.write(files, directory, RETURNING, "synap-returning 1\n");
     }

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a member runs with. Immutable.
+ * A member's version, feature levels and limits. Immutable.
  *
  * @param version of the program
  * @param levelMax the highest feature level that this version understands

@@ -5,13 +5,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A server that has the data of a cluster or copies it, and does not vote. Immutable.
+ * The status of a spare: a non-voting replica that can replace a voter. Immutable.
  *
  * @param answers whether it has reported to the leader during the last seconds
- * @param behind how many of the entries that were agreed on it lacks at most; -1 if that is not known
+ * @param behind how many committed entries it lacks at most; -1 if that is not known
  */
 public record Spare(Member member, boolean answers, long behind, Setup setup) {
-    /** Begins the question for the spares of a leader. A spare adds itself to it. */
+    /** The prefix of the RPC that lists a leader's spares. A spare appends its own status. */
     static final String QUESTION = "spares\n";
 
     private static final String SEPARATOR = "\f";

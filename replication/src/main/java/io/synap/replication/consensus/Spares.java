@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** The spares that report to a leader. Thread-safe. */
+/** The spares that send heartbeats to a leader. Thread-safe. */
 final class Spares {
     private record Report(Spare spare, long nanos) {}
 
@@ -16,7 +16,7 @@ final class Spares {
 
     private final Map<String, Report> reports = new TreeMap<>();
 
-    /** Notes a report, unless another server that runs has this name. */
+    /** Records a heartbeat, unless another server that runs has this name. */
     synchronized void hear(Spare spare, long nanos) {
         Report before = reports.get(spare.member().name());
         boolean accepted = before == null

@@ -6,14 +6,14 @@ import io.synap.replication.shipping.ClientPorts;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member tells another one about itself. Later versions can add words to a line, which this one ignores.
+ * A member's response to the status RPC. Later versions can add words to a line, which this one ignores.
  *
- * @param pass what requests carry that another member passes on to it; without spaces
+ * @param pass authenticates requests that are forwarded to it; without spaces
  * @param time its time, which that of the leader replaces
- * @param replicationPort where it sends copies of its data; 0 if it does not
- * @param requiresPass whether a copy needs the pass as its replication secret
- * @param place a directory with all operations up to the sequences contains everything up to this place; null if nothing was agreed
- *     on yet
+ * @param replicationPort where it serves full syncs; 0 if it does not
+ * @param requiresPass whether a full sync needs the token as its replication secret
+ * @param place a directory with all operations up to the sequences contains everything up to this index; null if
+ *     nothing was committed yet
  */
 public record Standing(
         ClientPorts clients,

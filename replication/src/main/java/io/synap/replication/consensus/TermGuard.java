@@ -57,7 +57,7 @@ final class TermGuard {
     /** Why this member must restart before it takes part again. */
     private volatile @Nullable RuntimeException refusal;
 
-    /** @param restart restarts this member; must not wait */
+    /** @param restart restarts this member; must not block */
     TermGuard(Consumer<Throwable> restart) {
         this.restart = restart;
     }
@@ -113,8 +113,8 @@ final class TermGuard {
     }
 
     /**
-     * Ratis confirms an entry that it receives twice at once. The flush index cannot tell whether that entry is on disk: until a
-     * truncation is done, it counts the truncated entries.
+     * Ratis acknowledges an entry that it receives twice at once. The flush index cannot tell whether that entry is on
+     * disk: until a truncation is done, it counts the truncated entries.
      */
     private CompletableFuture<AppendEntriesReplyProto> appendInOrder(
             RaftServer server, AppendEntriesRequestProto request) throws IOException {

@@ -1,7 +1,6 @@
 /**
- * The members of a cluster agree on the order of their operations, with Apache Ratis. Reading order: {@code Consensus}; {@code Office},
- * which the server implements; {@code Group}, the questions between members; {@code Joining}; {@code Seat}, which decides when a spare
- * votes.
+ * Raft consensus, with Apache Ratis. Reading order: {@code RaftNode}; {@code RoleListener}, which the server
+ * implements; {@code RaftGroupClient}, the RPCs between members; {@code ClusterJoiner}; {@code VoterPromotion}.
  */
 @NullMarked
 package io.synap.replication.consensus;

@@ -9,12 +9,12 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a directory follows another server, as an administrator has decided last: by the configuration or by a command.
- * Immutable.
+ * Whether a directory is a replica of another server, as an administrator has decided last: by the configuration or by
+ * a command. Immutable.
  *
  * @param primary the address of the server that it follows, {@code host:port}; empty if it is a primary
- * @param configured what the configuration said at that time. If it says something else at a start, it has changed since,
- *     and is the later decision
+ * @param configured what the configuration said at that time. If it says something else at a start, it has changed
+ *     since, and is the later decision
  * @param replaces whether the directory gives up data that has nothing in common with that server's
  * @param completeAt before these sequences, the content is not the state of any moment, and must not be shown
  */

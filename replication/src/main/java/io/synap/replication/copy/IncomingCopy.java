@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data of another server that is being received, in a folder of the data directory. Confined to one thread. The present
- * data stays as it is until the copy is complete and verified; the next start replaces it.
+ * Receives a full sync into a folder of the data directory. Confined to one thread. The present data stays as it is
+ * until the copy is complete and verified; the next start replaces it.
  */
 public final class IncomingCopy implements Closeable {
     static final String FOLDER = "incoming";

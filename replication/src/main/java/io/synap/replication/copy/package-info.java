@@ -1,4 +1,4 @@
-/** What a data directory stores because it is, or was, a copy of another server's. */
+/** The stored state of a replica: its primary, a full sync in progress, the hash seed. */
 @NullMarked
 package io.synap.replication.copy;
 

@@ -11,11 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which of the agreed entries count, and gives their records to the state and the log of a member. Confined to the thread that
- * applies entries; any thread can ask how far it is.
+ * Validates committed entries, and applies their records to the state and the log of a member. Confined to the thread
+ * that applies entries; any thread can ask how far it is.
  *
- * <p>All members must decide alike, also one that applies entries again after a start, when its state has later operations already. So
- * only the entries before decide, and never the state.
+ * <p>All members must decide alike, also one that applies entries again after a start, when its state has later
+ * operations already. So only the entries before decide, and never the state.
  */
 public final class AgreedEntries implements Closeable {
     /** Receives a record, which is valid only during the call. */
@@ -77,7 +77,7 @@ public final class AgreedEntries implements Closeable {
         if (executedIn == inTerm && itsNumber > number + AgreedLog.UNDER_WAY_MAX) {
             // A leader gets so far only if it has counted the next entry.
             throw new IOException(
-                    "this member lacks operations that the others have agreed on; start it with an empty folder"
+                    "this member lacks operations that the others have committed; start it with an empty folder"
                             + " (--data)");
         }
         if (executedIn != inTerm || itsNumber != number + 1) {

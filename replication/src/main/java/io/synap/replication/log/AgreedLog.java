@@ -14,9 +14,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The journal of a member of a cluster. The leader executes operations and proposes them to the members; they are safe once a
- * majority has them. Each member appends what was agreed to its own log, which contains nothing else, and executes it unless it
- * has done so already. Thread-safe; {@link #agreed} is confined to one thread.
+ * The write-ahead log of a cluster member. The leader executes operations and proposes them to the members; they are
+ * committed once a quorum has them. Each member appends what was committed to its own log, which contains nothing else,
+ * and executes it unless it has done so already. Thread-safe; {@link #agreed} is confined to one thread.
  *
  * <p>An entry contains records, or a piece of one that is larger:
  *
@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
  * 16  the records in the format of the log, without checksums
  * </pre>
  *
- * <p>All members ignore an entry as a whole if its number or its sequences do not follow, or if it was agreed on in another term. Its
- * author is deposed.
+ * <p>All members ignore an entry as a whole if its number or its sequences do not follow, or if it was committed in
+ * another term. Its author steps down.
  *
- * <p>A leader that loses its office may have executed operations that nobody agrees on, so its state must be loaded again, and the
- * instance never leads again. One that resigns has none, and can go on.
+ * <p>A leader that steps down may have executed operations that are never committed, so its state must be loaded again,
+ * and the instance never leads again. A leadership transfer leaves none, and needs no reload.
  */
 public final class AgreedLog implements Journal, Closeable {
-    /** Sends an entry to the members. What they agree on comes back to each of them by {@link #agreed}. */
+    /** Proposes an entry to Raft. Each member receives committed entries by {@link #agreed}. */
     @FunctionalInterface
     public interface Proposer {
         void propose(byte[] entry);
@@ -81,10 +81,10 @@ public final class AgreedLog implements Journal, Closeable {
 
     private volatile long safe;
     private volatile long leaseEndNanos;
-    /** The last log position that was appended as a proof. */
+    /** The last log position that was appended as a read barrier. */
     private volatile long lastProof;
 
-    /** The log position for which clients wait since this member has resigned; 0 if it has not, or if it follows. */
+    /** The log position for which clients wait during a leadership transfer; 0 otherwise. */
     private volatile long held;
 
     private volatile boolean closed;
@@ -111,7 +111,7 @@ public final class AgreedLog implements Journal, Closeable {
         leaseEndNanos = System.nanoTime();
         // A member that was asked to take over can still do so.
         leaseNanos = inTerm == term() && number() > 0 ? 0 : leaseNanosMax;
-        // A member that has resigned can lead again in the same term, if no other one could.
+        // A member can lead again in the same term, if its leadership transfer has failed.
         long last = inTerm == term() ? number() : 0;
         leadingTerm = inTerm;
         held = 0;
@@ -126,7 +126,7 @@ public final class AgreedLog implements Journal, Closeable {
         }
     }
 
-    /** This member does not lead any more: nothing that was not agreed becomes safe. */
+    /** Steps down: the commit position does not advance any more. */
     public void depose(Throwable reason) {
         failure.happen(reason);
         input.wakeWaiting();
@@ -149,10 +149,10 @@ public final class AgreedLog implements Journal, Closeable {
     }
 
     /**
-     * Ends the leadership so that nothing has to be loaded again. Nobody may write any more. Waits until everything is agreed on;
-     * then clients are shown nothing before {@link #follow} or {@link #lead}.
+     * Ends the leadership so that nothing has to be loaded again. Nobody may write any more. Waits until everything is
+     * committed; then clients are shown nothing before {@link #follow} or {@link #lead}.
      *
-     * @return whether it has ended; false if the members do not agree in time, and this one still leads
+     * @return whether it has ended; false if the commit times out, and this one still leads
      */
     public boolean resign(long millisMax) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millisMax);
@@ -163,9 +163,9 @@ public final class AgreedLog implements Journal, Closeable {
         }
         stopProposing();
         held = input.appendNothing();
-        // Reads can have asked for a proof until then.
+        // Reads can have asked for a barrier until then.
         if (!awaitAgreed(end, deadline)) {
-            depose(new IllegalStateException("the members did not agree in time"));
+            depose(new IllegalStateException("the commit has timed out"));
             return false;
         }
         leadingTerm = NOT_LEADING;
@@ -213,8 +213,8 @@ public final class AgreedLog implements Journal, Closeable {
     }
 
     /**
-     * Proposes the next entry; returns false if there is none, or too many are under way. A leader's thread repeats this, unless
-     * its own log is {@link LogOptions#stepped}.
+     * Proposes the next entry; returns false if there is none, or too many are in flight. A leader's thread repeats
+     * this, unless its own log is {@link LogOptions#stepped}.
      */
     public boolean step() {
         Proposer to = proposer;
@@ -254,10 +254,10 @@ public final class AgreedLog implements Journal, Closeable {
     // --- Every member ---
 
     /**
-     * Applies an entry that the members have agreed on. All members are given the same entries in the same order.
+     * Applies a committed entry. All members are given the same entries in the same order.
      *
-     * @param inTerm the term in which it was agreed on
-     * @return whether it was applied; a deposed leader applies nothing, and has to load its state again
+     * @param inTerm the term in which it was committed
+     * @return whether it was applied; a leader that has stepped down applies nothing, and has to load its state again
      * @throws IOException if the own log has failed
      */
     public boolean agreed(long inTerm, byte[] entry, Replayer replayer) throws IOException {
@@ -268,7 +268,7 @@ public final class AgreedLog implements Journal, Closeable {
         }
         if (!entries.accept(inTerm, entry)) {
             if (own) {
-                depose(new IllegalStateException("an operation was not agreed on"));
+                depose(new IllegalStateException("an operation was not committed"));
             }
             return true;
         }
@@ -291,7 +291,7 @@ public final class AgreedLog implements Journal, Closeable {
             agreedOn = underWay.remove();
         }
         if (agreedOn.number() != number) {
-            throw new IllegalStateException("entry " + number + " was agreed on before " + agreedOn.number());
+            throw new IllegalStateException("entry " + number + " was committed before " + agreedOn.number());
         }
         leaseEndNanos = agreedOn.nanos() + leaseNanos;
         pace.agreed(agreedOn.end() - safe, input.waitingBytes(), System.nanoTime());
@@ -348,13 +348,13 @@ public final class AgreedLog implements Journal, Closeable {
         return entries.isBetweenRecords();
     }
 
-    /** Everything up to these sequences was agreed on, and appended to the own log. */
+    /** Everything up to these sequences was committed, and appended to the own log. */
     @Override
     public SequenceVector sequences() {
         return entries.sequences();
     }
 
-    // --- The journal ---
+    // --- The write-ahead log ---
 
     @Override
     public boolean hasRoom(long bytes) {
@@ -386,7 +386,7 @@ public final class AgreedLog implements Journal, Closeable {
         return input.append(parts);
     }
 
-    /** Appends what was agreed on to the own log; nobody has to wait for it. */
+    /** Appends what was committed to the own log; nobody has to wait for it. */
     @Override
     public long appendReplayed(RecordBuilder parts) {
         var _ = log.append(parts);

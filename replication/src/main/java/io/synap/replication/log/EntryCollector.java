@@ -4,7 +4,7 @@ import io.synap.protocol.memory.Memory;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Takes appended records out of the ring, in pieces of a limited size. Confined to one thread. */
+/** Batches records from the ring buffer into Raft entries of a limited size. Confined to one thread. */
 final class EntryCollector {
     private final LogInput input;
     private final LogRing ring;

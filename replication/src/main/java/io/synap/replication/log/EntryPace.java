@@ -3,12 +3,13 @@ package io.synap.replication.log;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides when the leader proposes its next entry. An entry costs the members as much as hundreds of small records in it, so
- * concurrent clients should share one, as in a group commit. Thread-safe; the times are those of {@link System#nanoTime}.
+ * Decides when the leader proposes its next entry. An entry costs the members as much as hundreds of small records in
+ * it, so concurrent clients should share one, as in a group commit. Thread-safe; the times are those of
+ * {@link System#nanoTime}.
  *
  * <ul>
  *   <li>A small entry waits for the one before it, unless that is slow.
- *   <li>If records were waiting when an entry was agreed on, the next one also waits for the clients that were just
+ *   <li>If records were waiting when an entry was committed, the next one also waits for the clients that were just
  *       answered, at most as long as that entry took.
  * </ul>
  *
@@ -41,7 +42,7 @@ final class EntryPace {
      */
     synchronized void agreed(long bytes, long waitingBytes, long now) {
         underWay--;
-        // Readers share one proof of leadership, so nothing more is to be expected of them.
+        // Readers share one read barrier, so nothing more is to be expected of them.
         expectedBytes = waitingBytes == 0 || bytes <= LogRing.EMPTY_BYTES ? 0 : waitingBytes + bytes;
         gatherEndNanos = now + Math.min(now - proposedNanos, GATHER_NANOS_MAX);
     }

@@ -4,8 +4,9 @@ import io.synap.replication.history.SequenceVector;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a node keeps its operations, and how it learns when clients may see them: when a disk has them, or a majority of servers.
- * Thread-safe; the operations of a shard are appended under its lock, in the order of their sequences.
+ * The write-ahead log of a node. It stores operations, and tells when clients may see them: when a disk has them, or a
+ * majority of servers. Thread-safe; the operations of a shard are appended under its lock, in the order of their
+ * sequences.
  *
  * <p>A <em>log position</em> counts the bytes appended since the process started. It is not stored.
  */
@@ -16,7 +17,7 @@ public interface Journal {
      */
     boolean hasRoom(long bytes);
 
-    /** Runs the action when there is room again, or after a failure; on any thread, possibly at once. */
+    /** Runs the action when there is capacity again, or after a failure; on any thread, possibly at once. */
     void whenRoom(Runnable wake);
 
     /** How much space the disk has. Callers must refuse operations that do not fit before {@link #hasRoom}. */
@@ -50,7 +51,7 @@ public interface Journal {
      */
     long proof();
 
-    /** What the members of a cluster have agreed on; null if this server decides alone. */
+    /** The committed sequences; null outside a cluster. */
     @Nullable
     SequenceVector sequences();
 

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the operations of a log while it is being written, in order, from a vector of sequences on. Confined to one
+ * Tails the operations of a log while it is being written, in order, from a vector of sequences on. Confined to one
  * thread, which may be any thread.
  *
  * <p>It reads the files, which are usually still in the operating system's cache, so it does not affect threads that
@@ -102,7 +102,7 @@ public final class LogFollower implements Closeable {
 
     /**
      * Reads until everything is read that must be skipped. Returns whether the last skipped operation of a shard was
-     * executed after the time that is given for this shard. The follower is of no further use.
+     * executed after the time that is given for this shard. The tailer is of no further use.
      */
     public boolean skipsLaterThan(long[] times, LogPosition end) throws IOException {
         long shardsLeft = IntStream.range(0, from.length)

@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.function.LongUnaryOperator;
 
 /**
- * The parts of the log that copies on other servers still need, by the name of the copy. Thread-safe. A hold ends when the
- * log after it exceeds a size, so that a copy that never returns cannot fill the disk.
+ * The parts of the log that replicas still need, by the name of the replica. Thread-safe. A hold ends when the log
+ * after it exceeds a size, so that a replica that never returns cannot fill the disk.
  */
 public final class LogHolds {
     private final Map<String, Long> segments = new HashMap<>();
@@ -16,12 +16,12 @@ public final class LogHolds {
         this.bytesMax = bytesMax;
     }
 
-    /** Changes the size of the log up to which segments are kept for copies. */
+    /** Changes the size of the log up to which segments are kept for replicas. */
     public void limit(long bytes) {
         bytesMax = bytes;
     }
 
-    /** Keeps the segments from this one on, in place of what was kept for the same copy. */
+    /** Keeps the segments from this one on, in place of what was kept for the same replica. */
     public synchronized void hold(String copy, long segment) {
         segments.put(copy, segment);
     }

@@ -10,10 +10,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records on their way from the threads that append them to the one that takes them. Thread-safe.
+ * Buffers records between the appending threads and one consumer. Thread-safe.
  *
- * <p>Appending copies the operation into a ring buffer in native memory. After {@link #hasRoom} it never waits, allocates or
- * does I/O, except for large records.
+ * <p>Appending copies the operation into a ring buffer in native memory. After {@link #hasRoom} it never waits,
+ * allocates or does I/O, except for large records.
  */
 final class LogInput {
     private static final long DOZE_NANOS = 1_000_000;
@@ -26,7 +26,7 @@ final class LogInput {
     private final LogFailure failure;
     private final ConcurrentLinkedQueue<Runnable> waiting = new ConcurrentLinkedQueue<>();
     private volatile @Nullable Thread taker;
-    // Set by the taker, cleared by the thread that wakes it.
+    // Set by the consumer, cleared by the thread that wakes it.
     private volatile boolean parked;
 
     LogInput(LogOptions options, LogFailure failure) {
@@ -60,7 +60,7 @@ final class LogInput {
         wakeWaiting();
     }
 
-    /** Runs the actions that wait for room, if there is some. */
+    /** Runs the actions that wait for capacity, if there is some. */
     void wakeWaiting() {
         while (failure.happened() || (ring.isHalfEmpty() && externalBytes.get() <= options.externalBytesMax() / 2)) {
             Runnable wake = waiting.poll();
@@ -114,7 +114,7 @@ final class LogInput {
         Memory.copy(operation, part + RecordFormat.PART_BYTES, length);
     }
 
-    /** A thread that appends more than it asked for waits for the taker, which needs no shard's lock. */
+    /** A thread that appends more than it asked for waits for the consumer, which needs no shard's lock. */
     private long claim(int bytes) {
         long position = ring.claim(bytes);
         while (!ring.isFree(position + bytes)) {
@@ -146,7 +146,7 @@ final class LogInput {
         return position + LogRing.STUB_BYTES;
     }
 
-    /** Appends no record, only a position that the taker reaches after this call. */
+    /** Appends no record, only a position that the consumer reaches after this call. */
     long appendNothing() {
         long position = claim(LogRing.EMPTY_BYTES);
         ring.publish(position, LogRing.EMPTY | LogRing.EMPTY_BYTES);
@@ -159,9 +159,9 @@ final class LogInput {
         externalBytes.addAndGet(-bytes);
     }
 
-    /** Wakes the taker if it would not look for new records soon. */
+    /** Wakes the consumer if it would not look for new records soon. */
     void nudge() {
-        // A taker that is about to park must see the published length words.
+        // A consumer that is about to park must see the published length words.
         VarHandle.fullFence();
         if (parked) {
             parked = false;
@@ -174,7 +174,7 @@ final class LogInput {
     }
 
     /**
-     * Lets the taker wait until it is woken, unless there is a record already.
+     * Lets the consumer wait until it is woken, unless there is a record already.
      *
      * @return whether it was not woken by a {@link #nudge}
      */

@@ -6,8 +6,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Positions in the log with known sequences, so that a follower does not need to read a whole segment to find its
- * start. Thread-safe. This is only an optimisation: without marks, followers start at the beginning of a segment.
+ * A sparse index from sequences to log positions, so that a tailer does not need to read a whole segment to find its
+ * start. Thread-safe. This is only an optimisation: without marks, tailers start at the beginning of a segment.
  */
 final class LogMarks {
     /** The minimum distance between marks; a shorter one would not save enough reading. */

@@ -5,15 +5,15 @@ package io.synap.replication.log;
  *
  * @param ringBytes the size of the ring buffer between appending threads and the writer, a power of two
  * @param inlineBytesMax the largest record stored in the ring; a larger one has separate memory, and the ring contains
- * a reference to it
- * @param appendersMax the maximum number of threads that append; each may have one record between asking for room and
- * appending
+ *     a reference to it
+ * @param appendersMax the maximum number of threads that append; each may have one record between asking for capacity
+ *     and appending
  * @param externalBytesMax the limit for records outside the ring, at which callers must wait; each thread may exceed it
- * by one record
+ *     by one record
  * @param segmentBytes the size of a log file; a larger record gets a separate file
  * @param syncIntervalMillis the time between two fsyncs under {@link FsyncPolicy#EVERYSEC}
- * @param stepped whether the log has no threads: then its owner calls {@link OperationLog#step}, so that a test with one thread
- *     can repeat a run exactly
+ * @param stepped whether the log has no threads: then its owner calls {@link OperationLog#step}, so that a test with
+ *     one thread can repeat a run exactly
  */
 public record LogOptions(
         FsyncPolicy fsync,
@@ -50,7 +50,7 @@ public record LogOptions(
         this(fsync, ringBytes, inlineBytesMax, appendersMax, externalBytesMax, segmentBytes, syncIntervalMillis, false);
     }
 
-    /** How much all threads together may append after each of them asked for room. */
+    /** How much all threads together may append after each of them asked for capacity. */
     long reserveBytes() {
         return (long) inlineBytesMax * appendersMax;
     }

@@ -44,7 +44,7 @@ final class LogRing {
     private long room = Long.MAX_VALUE;
     private volatile long claimable;
 
-    /** The reserve is how much all threads together may claim after asking for room. */
+    /** The reserve is how much all threads together may claim after asking for capacity. */
     LogRing(int capacity, int recordBytesMax, int appendersMax) {
         // Freed when unreachable or released, not when the log is closed, because a thread may still append.
         this.bytes = capacity + (long) recordBytesMax;

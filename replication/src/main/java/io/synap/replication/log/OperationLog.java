@@ -305,7 +305,7 @@ public final class OperationLog implements Journal, AutoCloseable {
         return chain.trim(sequences, holds.firstNeeded(segment -> chain.bytesAfter(new LogPosition(segment, 0))));
     }
 
-    /** The parts of the log that are kept for copies on other servers. */
+    /** The parts of the log that are kept for replicas. */
     public LogHolds holds() {
         return holds;
     }

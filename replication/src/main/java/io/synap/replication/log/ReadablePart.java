@@ -4,7 +4,7 @@ import io.synap.replication.history.SequenceVector;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** The part of a log that can be read while it grows, and those who read it. Thread-safe, except {@link #tell}. */
+/** The position up to which the log can be read, and its readers. Thread-safe, except {@link #tell}. */
 final class ReadablePart {
     private final SegmentChain chain;
     private final boolean syncedOnly;

@@ -10,7 +10,7 @@ import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Puts records together that arrive from another server in pieces of any size. Confined to one thread. */
+/** Reassembles records that arrive from another server in pieces of any size. Confined to one thread. */
 public final class RecordStream implements Closeable {
     private static final int SMALL_BYTES = 64 << 10;
 

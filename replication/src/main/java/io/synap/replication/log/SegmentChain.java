@@ -219,7 +219,7 @@ final class SegmentChain implements Closeable {
     void mark(long time) throws IOException {
         LogPosition synced = known();
         boolean fits = offset + END_BYTES <= current.bytes() || offset > current.bytes();
-        // If there is no room for it, the start of the next segment contains it.
+        // If there is no capacity for it, the start of the next segment contains it.
         if (fits && synced.isAfter(marked)) {
             writeControl(RecordFormat.MARK, time, synced, new long[0]);
             marked = synced;

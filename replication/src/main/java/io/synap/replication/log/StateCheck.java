@@ -4,10 +4,10 @@ import io.synap.protocol.memory.Memory;
 import io.synap.protocol.state.Sample;
 
 /**
- * What the leader of a cluster has found in a sample of a shard, between two operations. Immutable.
+ * The leader's digest of a sample of a shard, between two operations. Immutable.
  *
- * <p>It is a record of the entries that members agree on, and never of a log on disk: after the header, at 24, an i64 each for the
- * shard, its sequence, the sample's seed, bits and round, and the digest.
+ * <p>It is a record of Raft entries, and never of a log on disk: after the header, at 24, an i64 each for the shard,
+ * its sequence, the sample's seed, bits and round, and the digest.
  *
  * @param sequence the shard's last operation
  * @param time the leader's time, in the header; it tells other members how old their data is

@@ -108,7 +108,7 @@ final class Admission {
         try (LogFollower log = source.log().follow(hello.sequences())) {
             return log.skipsLaterThan(hello.times(), source.log().readableEnd());
         } catch (LogTrimmedException | DamagedException unreadable) {
-            // The same happens when the log is sent, and then the replica receives a copy.
+            // The same happens when the log is sent, and then the replica receives a full sync.
             return false;
         }
     }

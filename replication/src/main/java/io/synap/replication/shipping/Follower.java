@@ -58,10 +58,10 @@ public final class Follower implements Closeable {
     private @Nullable MessageChannel channel;
     private @Nullable IncomingCopy copy;
     private Message.@Nullable Welcome welcome;
-    /** How the time of the primary's state continues here, as of the greeting. */
+    /** How the time of the primary's state continues here, as of the handshake. */
     private KeptTime time = KeptTime.NONE;
 
-    /** Whether the record was read, but not applied, because the log has no room. */
+    /** Whether the record was read, but not applied, because the log has no capacity. */
     private boolean blocked;
 
     /** Whether the primary knows this server, so that it expects to hear from it. */
@@ -261,7 +261,7 @@ public final class Follower implements Closeable {
         node.accepted(accepted.clientPorts());
         if (!accepted.manifest().snapshots().isEmpty()) {
             SnapshotInfo info = accepted.manifest().snapshots().getFirst();
-            LOG.info("receiving a copy of {} bytes from {}", info.bytes(), primary);
+            LOG.info("receiving a full sync of {} bytes from {}", info.bytes(), primary);
             if (source.files().freeBytes(source.directory()) < info.bytes() + DISK_RESERVE_BYTES) {
                 disconnect(
                         "the disk has no space for a copy of " + info.bytes() + " bytes; free some there",
@@ -339,7 +339,7 @@ public final class Follower implements Closeable {
         reopen();
     }
 
-    /** Applies the records that have arrived; false if the log has no room for the next one. */
+    /** Applies the records that have arrived; false if the log has no capacity for the next one. */
     private boolean applyRecords() throws IOException {
         while (blocked || records.next(record, source.machine()::sequence)) {
             boolean waited = blocked;

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * How a replica introduces itself, and recognizes its primary. Confined to one thread; each connection begins with
- * {@link #answer}.
+ * The replica's side of the handshake, which authenticates both servers. Confined to one thread; each connection begins
+ * with {@link #answer}.
  */
 final class Greeting {
     private static final int NONCE_BYTES = 32;

@@ -3,7 +3,7 @@ package io.synap.replication.shipping;
 /**
  * How far a replica is behind its primary.
  *
- * @param operations the number of operations that it has not confirmed
+ * @param operations the number of operations that it has not acknowledged
  * @param bytes their size in the log
  * @param millis the age of the oldest of them by the primary's clock; 0 if there is none
  */

@@ -5,7 +5,7 @@ import io.synap.replication.log.LogPosition;
 import io.synap.replication.snapshot.Manifest;
 import java.util.OptionalLong;
 
-/** What a primary and a replica tell each other, in this order. */
+/** The messages of the replication protocol, in this order. */
 @SuppressWarnings("ArrayRecordComponent") // Messages are never compared, and their arrays belong to one reader.
 sealed interface Message {
     /** The primary begins; the replica must prove that it knows the secret. */

@@ -40,7 +40,7 @@ public final class ReplicaFeed implements Closeable {
     private static final int BUSY_OPERATIONS = 64;
 
     private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-    /** A connection that does not introduce itself holds the place of a replica. */
+    /** A connection without a handshake counts against the replica limit. */
     private static final long GREETING_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     static final long SILENCE_NANOS_MAX = TimeUnit.SECONDS.toNanos(20);
@@ -56,7 +56,7 @@ public final class ReplicaFeed implements Closeable {
     private @Nullable ReplicaProgress replica;
     private @Nullable SnapshotSender snapshot;
     private @Nullable LogFollower follower;
-    /** Whether the follower is at a record that was not sent completely, and how much of it was. */
+    /** Whether the tailer is at a record that was not sent completely, and how much of it was. */
     private boolean inRecord;
 
     private long recordSent;
@@ -142,7 +142,7 @@ public final class ReplicaFeed implements Closeable {
         } catch (DamagedException damaged) {
             LOG.error("the log cannot be read for a replica, which receives a copy instead: {}", damaged.describe());
             replicas.needsCopy(Objects.requireNonNull(replica).name);
-            // The log after that copy must not begin before the damage.
+            // The log after that full sync must not begin before the damage.
             source.log().requestSegment();
             throw damaged;
         }
@@ -171,7 +171,7 @@ public final class ReplicaFeed implements Closeable {
 
     private void greet(Message.Hello hello) throws IOException {
         if (replica != null) {
-            throw new IOException("the replica has introduced itself twice");
+            throw new IOException("the replica has repeated its handshake");
         }
         switch (new Admission(source, replicas, options).decide(hello, nonce, channel.link())) {
             case Admission.Refused(boolean lasting, String reason) -> dismiss(lasting, reason);
@@ -195,7 +195,7 @@ public final class ReplicaFeed implements Closeable {
         boolean readable = !replicas.takesCopy(hello.name());
         LogFollower from = contained && readable ? follow(hello.sequences()) : null;
         SequenceVector shared = common == null ? SequenceVector.ZERO : common;
-        // A replica that needs a copy right after one can have found it damaged.
+        // A replica that needs a full sync right after one can have found it damaged.
         boolean fresh = !readable || replicas.wasSentCopy(hello.name());
         ReplicaProgress opened = new ReplicaProgress(
                 hello.name(),
@@ -251,7 +251,7 @@ public final class ReplicaFeed implements Closeable {
     private void confirm(LogPosition applied, LogPosition synced) throws IOException {
         ReplicaProgress opened = replica;
         if (opened == null) {
-            throw new IOException("the replica has not introduced itself");
+            throw new IOException("the replica has sent no handshake");
         }
         long before = opened.syncedEnd().segment();
         opened.confirmed(applied, synced, timing.stateMillis().getAsLong());
@@ -386,7 +386,7 @@ public final class ReplicaFeed implements Closeable {
         return filled;
     }
 
-    /** Tells the replica how far it has everything, which it confirms. */
+    /** Tells the replica how far it has everything, which it acknowledges. */
     private void tell(ReplicaProgress to, LogPosition until, long written) {
         if (until.isAfter(told)) {
             to.sent(

@@ -4,7 +4,7 @@ import io.synap.replication.clock.KeptTime;
 import io.synap.replication.log.RecordBuilder;
 import java.util.OptionalLong;
 
-/** What a replica's server does with the data of its primary. Called by one thread. */
+/** The callbacks through which a replica applies its primary's data. Called by one thread. */
 public interface ReplicaNode {
     /**
      * Applies the operations of a record and appends it to the log, under the locks of its shards, so that no snapshot has

@@ -4,12 +4,12 @@ import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.OperationLog;
 import java.util.ArrayDeque;
 
-/** What one replica was sent, and what it has confirmed. Thread-safe. */
+/** What one replica was sent, and what it has acknowledged. Thread-safe. */
 final class ReplicaProgress {
     /** Before every log position, also the first one of the process. */
     static final long NOTHING = -1;
 
-    /** The maximum number of messages that a replica has not confirmed. */
+    /** The maximum number of messages that a replica has not acknowledged. */
     private static final int UNCONFIRMED_MAX = 4096;
 
     private static final long ALIVE_MILLIS = 2_000;
@@ -27,11 +27,11 @@ final class ReplicaProgress {
         }
     }
 
-    /** The last part that was confirmed, and those after it. */
+    /** The last part that was acknowledged, and those after it. */
     private static final class Confirmed {
         private final ArrayDeque<Part> open = new ArrayDeque<>();
         private Part last;
-        /** When everything was confirmed for the last time. */
+        /** When everything was acknowledged for the last time. */
         private long currentMillis;
 
         Confirmed(Part start) {
@@ -86,7 +86,7 @@ final class ReplicaProgress {
         this.name = name;
         this.address = address;
         this.clientPorts = clientPorts;
-        // It may lack operations before the start, so it counts as having nothing until it confirms a part.
+        // It may lack operations before the start, so it counts as having nothing until it acknowledges a part.
         Part nothing = new Part(start, NOTHING, operations, nowMillis);
         this.applied = new Confirmed(nothing);
         this.synced = new Confirmed(nothing);
@@ -123,12 +123,12 @@ final class ReplicaProgress {
         return address.substring(0, Math.max(0, address.lastIndexOf(':')));
     }
 
-    /** Whether it was heard just now. Replicas confirm at least once a second. */
+    /** Whether it was heard just now. Replicas acknowledge at least once a second. */
     synchronized boolean isAlive(long nowMillis) {
         return isConnected() && nowMillis - heardMillis < ALIVE_MILLIS;
     }
 
-    /** Whether it should confirm something before it is sent more. */
+    /** Whether it should acknowledge something before it is sent more. */
     synchronized boolean isBehind() {
         return synced.open.size() >= UNCONFIRMED_MAX;
     }

@@ -73,7 +73,7 @@ public final class Replicas {
         return wantedOnDisk.get();
     }
 
-    /** Sets an action that wakes the feeds of all replicas. */
+    /** Sets an action that wakes the senders of all replicas. */
     void wakeFeeds(Runnable wake) {
         feeds = wake;
     }
@@ -91,7 +91,7 @@ public final class Replicas {
         return (int) all.values().stream().filter(ReplicaProgress::isConnected).count();
     }
 
-    /** Adds an action that runs whenever a replica has confirmed something. It must only wake another thread. */
+    /** Adds an action that runs whenever a replica has acknowledged something. It must only wake another thread. */
     public void onConfirmed(Runnable action) {
         listeners.add(action);
     }

@@ -207,8 +207,8 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /**
-     * Sets whether the log contains everything up to these sequences. Otherwise it is taken to contain what the state does; but
-     * in a cluster the state can be ahead of what the members have agreed on, and no snapshot may show that.
+     * Sets whether the log contains everything up to these sequences. Otherwise it is taken to contain what the state
+     * does; but in a cluster the state can be ahead of the commit index, and no snapshot may show that.
      */
     public void showOnly(Predicate<SequenceVector> contained) {
         logged = contained;

@@ -16,11 +16,12 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three members, their clients, and a model of how a majority agrees, in one thread. Leaders are deposed, entries are refused, lost,
- * late, misnumbered, or kept by the next leader, and members crash. The seed decides everything, so a run can be repeated exactly.
+ * Three members, their clients, and a model of Raft, in one thread. Leaders step down, entries are refused, lost, late,
+ * misnumbered, or kept by the next leader, and members crash. The seed decides everything, so a run can be repeated
+ * exactly.
  *
- * <p>It checks all the time that members that have agreed on the same operations have the same content, and that what a client was
- * shown was agreed on and is never missing in what a later client is shown.
+ * <p>It checks all the time that members that have committed the same operations have the same content, and that what a
+ * client was shown was committed and is never missing in what a later client is shown.
  */
 final class AgreementSimulation implements AutoCloseable {
     private static final int STEPS = 2_000;
@@ -31,7 +32,7 @@ final class AgreementSimulation implements AutoCloseable {
     /** A state of a shard. */
     private record Moment(int shard, long sequence) {}
 
-    /** A state that only the leader of a term has, until it is agreed on. */
+    /** A state that only the leader of a term has, until it is committed. */
     private record Executed(long term, Moment moment) {}
 
     private final Random random;
@@ -154,7 +155,7 @@ final class AgreementSimulation implements AutoCloseable {
         }
     }
 
-    // --- The majority ---
+    // --- Raft ---
 
     /** A candidate becomes the leader if a majority does not have more than it. */
     private void elect(SimulatedMember candidate) {
@@ -185,7 +186,7 @@ final class AgreementSimulation implements AutoCloseable {
         return member.entries.isEmpty() ? 0 : member.entries.getLast().term();
     }
 
-    /** A member hears of a term. A leader of an earlier one is deposed. */
+    /** A member hears of a term. A leader of an earlier one steps down. */
     private static void learn(SimulatedMember member, long term) {
         if (term > member.term) {
             member.term = term;

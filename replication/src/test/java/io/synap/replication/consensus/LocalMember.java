@@ -111,7 +111,7 @@ final class LocalMember extends SilentOffice implements AutoCloseable {
         }
     }
 
-    /** How many operations were agreed on. */
+    /** How many operations were committed. */
     long operations() {
         return log.sequences().total();
     }

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What members remember about each other. */
+/** The match indexes that members keep of each other. */
 final class RollTest {
     private final Roll roll = new Roll();
 

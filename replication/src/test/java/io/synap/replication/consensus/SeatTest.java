@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When a server that does not vote takes a place. */
+/** When a non-voting server is promoted. */
 final class SeatTest {
     private static final int TEN_MINUTES = 600;
 

@@ -42,11 +42,11 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of an {@link AgreementSimulation}: the real engine, logs and recovery on a simulated disk, and what the majority knows of
- * it. Confined to one thread.
+ * A member of an {@link AgreementSimulation}: the real engine, logs and recovery on a simulated disk, and its Raft
+ * state. Confined to one thread.
  */
 final class SimulatedMember {
-    /** An entry of the majority's log; without content it is the first one of a leader. */
+    /** An entry of the Raft log; without content it is the first one of a leader. */
     @SuppressWarnings("ArrayRecordComponent") // Entries are never compared.
     record Entry(long term, byte @Nullable [] content) {}
 
@@ -61,7 +61,7 @@ final class SimulatedMember {
             new LogOptions(FsyncPolicy.OS, 64 << 10, 4 << 10, 4, 256 << 10, 48 << 10, 1_000).inSteps();
 
     final String name;
-    // What survives: the majority's log is always durable.
+    // What survives: the Raft log is always durable.
     final List<Entry> entries = new ArrayList<>();
     long term;
 
@@ -196,16 +196,16 @@ final class SimulatedMember {
         }
     }
 
-    // --- The majority ---
+    // --- Raft ---
 
-    /** Gives the next entry that was agreed on to the member. */
+    /** Gives the next entry that was committed to the member. */
     void apply() {
         Entry entry = entries.get(applied);
         applied++;
         byte[] content = entry.content();
         if (content == null) {
             if (leads && entry.term() == term && serves == 0 && !restartWanted) {
-                // As Membership does, once everything before was applied.
+                // As ClusterMembership does, once everything before was applied.
                 serves = term;
                 log().lead(term, proposed -> world.propose(this, proposed));
             }

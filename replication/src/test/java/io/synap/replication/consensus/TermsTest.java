@@ -92,7 +92,7 @@ final class TermsTest {
 
         long position = former.write();
 
-        assertThat(former.deposed.get(WAIT_SECONDS, TimeUnit.SECONDS)).hasMessage("the members refuse an entry");
+        assertThat(former.deposed.get(WAIT_SECONDS, TimeUnit.SECONDS)).hasMessage("Raft has rejected a proposal");
         assertThat(former.log.synced()).isLessThan(position);
         assertThat(former.log.hasRoom(1)).isFalse();
     }
@@ -105,7 +105,7 @@ final class TermsTest {
 
         long position = leader.write();
 
-        assertThat(leader.deposed.get(WAIT_SECONDS, TimeUnit.SECONDS)).hasMessage("an operation was not agreed on");
+        assertThat(leader.deposed.get(WAIT_SECONDS, TimeUnit.SECONDS)).hasMessage("an operation was not committed");
         // The reply is there when another member has taken over.
         awaitTrue(() -> isHandedOver(leader));
         assertThat(leader.log.synced()).isLessThan(position);

@@ -29,13 +29,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A leader and a follower; the test decides what they agree on, and when. */
+/** A leader and a follower; the test decides what is committed, and when. */
 final class AgreedLogTest {
     private static final long TERM = 3;
     private static final int SHARDS = 4;
     private static final int LARGE_BYTES = 3 << 20;
 
-    /** A member: its state, its own log, and what it has agreed on. */
+    /** A member: its state, its own log, and what it has committed. */
     private static final class Member implements AutoCloseable {
         private final FakeState state = new FakeState();
         private final OperationLog own;
@@ -255,7 +255,7 @@ final class AgreedLogTest {
         leader.write(1, "a", 10);
         next();
         leader.log.depose(new IOException("refused"));
-        // A thread that had asked for room before may still append.
+        // A thread that had asked for capacity before may still append.
         leader.append(1, "b", 10);
         assertThat(leader.log.step()).isFalse();
         assertThat(proposed).isEmpty();
@@ -308,7 +308,7 @@ final class AgreedLogTest {
         assertThat(leader.log.proof()).as("each read needs a proof").isGreaterThan(leader.log.synced());
     }
 
-    /** Whether reads need no proof, just after an entry was agreed on. */
+    /** Whether reads need no barrier, just after an entry was committed. */
     private boolean isLeased() {
         long position = leader.log.proof();
         byte[] entry = position == 0 ? null : proposed.poll();

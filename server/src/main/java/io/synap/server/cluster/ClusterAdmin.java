@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What administrators see of the cluster, and what they can change. Thread-safe; its methods never block. */
+/** The admin operations of a cluster: status, drain and membership changes. Thread-safe; its methods never block. */
 public final class ClusterAdmin {
     private static final long ELECTION_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -47,7 +47,7 @@ public final class ClusterAdmin {
     /**
      * A cluster at one moment.
      *
-     * @param setups what the members run with that have said it, by name
+     * @param setups those of the members that responded, by name
      */
     public record Overview(ClusterStatus status, Map<String, Setup> setups) {
         /** The highest feature level that a member knows. */
@@ -95,7 +95,7 @@ public final class ClusterAdmin {
     }
 
     /**
-     * Lets another member lead, if this one does.
+     * Transfers the leadership, if this member leads.
      *
      * @param member null for the leader, unless that is the successor
      * @param successor null for any voter

@@ -24,10 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds members whose data differs from the leader's, after an error of the memory or of the program. Thread-safe.
+ * Detects members whose data diverges from the leader's, after an error of the memory or of the program. Thread-safe.
  *
- * <p>The leader sends a digest of each shard once a minute, which covers a sample of a large one. A member with another digest asks
- * the others. If most have the leader's data, it gives up its own. Otherwise the leader may be wrong, or too few members run.
+ * <p>The leader sends a digest of each shard once a minute, which covers a sample of a large one. A member with another
+ * digest asks the others. If most have the leader's data, it starts a full sync. Otherwise the leader may be wrong, or
+ * too few members run.
  */
 final class Comparison implements AutoCloseable {
     /** The entry with this number of a leader's term, which has a digest. */
@@ -50,12 +51,12 @@ final class Comparison implements AutoCloseable {
     private final ArrayDeque<Check> alike = new ArrayDeque<>();
     /** The last check in which it had not. */
     private volatile @Nullable Check difference;
-    /** How many checks of the present leader were alike without interruption. Confined to the thread that applies entries. */
+    /** How many checks of the present leader have matched in a row. Confined to the thread that applies entries. */
     private int alikeInTurn;
 
     private long comparedTerm;
 
-    /** @param copy replaces the data of this server by a copy of that member's */
+    /** @param copy replaces the data of this server by a full sync from that member */
     Comparison(Group group, Node node, AgreedLog log, Leadership leadership, Consumer<String> copy) {
         this.group = group;
         this.node = node;

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the time of the cluster for a leader that has only guessed it. A wall clock that is fast would otherwise end leases and times to
- * live early. No state.
+ * Finds the time of the cluster for a leader that has only estimated it. A wall clock that is fast would otherwise end
+ * leases and TTLs early. No state.
  */
 final class FirstTime {
     /** Asks a member for its time; it waits for a limited time. */
@@ -26,7 +26,7 @@ final class FirstTime {
         ClusterTime ask(Member other) throws IOException;
     }
 
-    /** A time, and when it was told. */
+    /** A time, and when it was received. */
     private record Answer(ClusterTime time, long nanos) {
         Answer(ClusterTime time) {
             this(time, System.nanoTime());
@@ -46,8 +46,8 @@ final class FirstTime {
     private FirstTime() {}
 
     /**
-     * Replaces a guess by the time of the first member that knows it. If none does, the middle one of the guesses counts, and of two
-     * the earlier one.
+     * Replaces an estimate by the time of the first member that knows it. If none does, the median estimate counts, and
+     * of two the earlier one.
      *
      * @throws IOException if no majority answers
      */

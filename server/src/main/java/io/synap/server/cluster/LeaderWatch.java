@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the leader for a server that receives no entries, so that it can pass on requests, and reports to that leader as a spare.
- * Confined to one thread.
+ * Tracks the leader for a spare, which receives no entries, so that it can forward requests. It also sends the spare's
+ * heartbeats. Confined to one thread.
  */
 final class LeaderWatch implements Closeable {
     /**
@@ -34,7 +34,7 @@ final class LeaderWatch implements Closeable {
      * @param nanos when it was asked
      */
     record View(ClusterStatus status, Standing standing, long index, long nanos) {
-        /** Whether the leader does not hear a member. */
+        /** Whether the leader cannot reach a member. */
         boolean misses(String member) {
             return status.member(member).filter(ClusterStatus.State::answers).isEmpty();
         }
@@ -131,7 +131,7 @@ final class LeaderWatch implements Closeable {
     private View ask(LeaderLink open) throws IOException {
         Member leader = open.leader();
         long begin = System.nanoTime();
-        // In this order, so that the members are at least those at the place.
+        // In this order, so that the members are at least those at the applied index.
         Standing standing = open.standing();
         ClusterStatus status = open.status();
         Place place = standing.place();
@@ -148,7 +148,7 @@ final class LeaderWatch implements Closeable {
         if (!known) {
             var _ = others.ask(leader.name());
         }
-        // A leader that was cut off still answers. Only a further entry proves that it has led since the last look.
+        // A leader that was partitioned still answers. Only a further entry proves that it has led since the last poll.
         View before = last;
         if (known && goal == null && before != null && view.index > before.index) {
             goal = new Goal(view, before.nanos);

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets another voter lead, without anything to load afterwards. Confined to the thread that changes the role. Clients wait for some
- * milliseconds, and have to connect again.
+ * Transfers the leadership to another voter, without a reload. Confined to the thread that changes the role. Clients
+ * wait for some milliseconds, and have to connect again.
  */
 final class LeadershipTransfer {
     /** Why the leadership is transferred, which decides how much memory the successor needs. */

@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A server that takes no part in its cluster, and copies the data of a member. Thread-safe. When it has everything that was agreed on
- * up to some place, it starts again there as a voter. If there is no place for it, it stands by as a spare.
+ * Runs while a non-voting server gets a full sync from a member. Thread-safe. When it has caught up to an applied
+ * index, it restarts there as a voter. Without a vacancy it stays a spare.
  */
 public final class MemberCopy implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberCopy.class);
@@ -116,7 +116,7 @@ public final class MemberCopy implements AutoCloseable {
             if (closing.getCount() > 0) {
                 var _ = node.fault(failed);
             } else {
-                LOG.debug("the copy has ended while the server stops", failed);
+                LOG.debug("the full sync has ended while the server stops", failed);
             }
         }
     }
@@ -141,8 +141,8 @@ public final class MemberCopy implements AutoCloseable {
     }
 
     /**
-     * Copies from another member if the present one is away for some time, is cut off from the leader, or has another port. Returns
-     * whether it does.
+     * Copies from another member if the present one is unreachable for some time, is cut off from the leader, or has
+     * another port. Returns whether it does.
      */
     private boolean isWithoutSource(LeaderWatch.@Nullable View view) throws IOException {
         String other = null;
@@ -177,7 +177,7 @@ public final class MemberCopy implements AutoCloseable {
         return true;
     }
 
-    /** What any other member says about itself; null if none answers that has a place. */
+    /** The status of any other member; null if none with an applied index responds. */
     private @Nullable Standing ask() {
         for (Member other : group.others(self)) {
             try {
@@ -211,11 +211,11 @@ public final class MemberCopy implements AutoCloseable {
         if (closing.getCount() == 0) {
             return;
         }
-        // In this order: a place is only true for data that is on the disk.
+        // In this order: an applied index is only true for data that is on the disk.
         source().log().awaitSynced(source().log().appended());
         Consensus.takeMembers(source(), self, place, status);
         place.keep(source().files(), source().directory());
-        LOG.info("this server has the data of the cluster, and takes part again");
+        LOG.info("this server has the data of the cluster, and restarts as a voter");
         follow(stored.following().changed("", false));
     }
 

@@ -37,14 +37,14 @@ final class MemberSetups {
         return group.others(self).stream().map(Member::name).toList();
     }
 
-    /** Requests the status of a member, and remembers its setup. */
+    /** Requests the status of a member, and remembers its capabilities. */
     Standing ask(String name) throws IOException {
         Standing response = group.ask(name);
         known.put(name, response.setup());
         return response;
     }
 
-    /** Asks members in parallel, and returns the setups of those that respond. */
+    /** Asks members in parallel, and returns the capabilities of those that respond. */
     Map<String, Setup> fetch(List<String> names) {
         Map<String, Setup> responses = fetch(group, names);
         known.putAll(responses);

@@ -43,13 +43,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes part in a cluster, and gives the node the role that it has there. Thread-safe. */
+/** Runs the Raft node, and applies its role changes to the data node. Thread-safe. */
 public final class Membership implements AutoCloseable {
     /**
      * What a membership needs from the rest of the server.
      *
-     * @param setup what this member runs with
-     * @param replication sends copies of the data to other members
+     * @param setup its version and limits
+     * @param replication serves full syncs to other members
      * @param restart lets the server load its state again
      */
     public record Parts(
@@ -88,10 +88,15 @@ public final class Membership implements AutoCloseable {
     private final GroupOffice groups;
     private final LongAdder leaderChanges = new LongAdder();
 
-    /** When this server last tried to hand over because of its disk. Confined to the thread that checks the leader. */
+    /**
+     * When this server last tried to transfer leadership because of its disk. Confined to the thread that checks the
+     * leader.
+     */
     private long yieldedNanos = System.nanoTime() - YIELD_PAUSE_NANOS;
 
-    /** The last attempt to hand over for lack of memory, with the pause after it. Confined to the same thread. */
+    /**
+     * The last attempt to transfer leadership for lack of memory, with the pause after it. Confined to the same thread.
+     */
     private CompletableFuture<Void> memoryYield = CompletableFuture.completedFuture(null);
 
     private volatile @Nullable Consensus consensus;
@@ -173,7 +178,7 @@ public final class Membership implements AutoCloseable {
             return;
         }
         yieldedNanos = System.nanoTime();
-        LOG.warn("the disk of this server is full, so it lets another member lead");
+        LOG.warn("the disk of this server is full, so it transfers the leadership");
         var _ = handOverAside(new Request(Reason.DRAIN)).exceptionally(failed -> {
             LOG.warn("this server still leads: {}", failed.getMessage());
             return null;
@@ -204,7 +209,7 @@ public final class Membership implements AutoCloseable {
         }
     }
 
-    /** What this member knows of the cluster by itself; null while it is not founded. */
+    /** This member's local view of the cluster; null before the bootstrap. */
     public @Nullable ClusterStatus status() {
         Consensus open = consensus;
         try {
@@ -215,7 +220,7 @@ public final class Membership implements AutoCloseable {
         }
     }
 
-    /** What this member does for the other groups of the cluster. */
+    /** The RPC server for the other shard groups. */
     public GroupOffice groups() {
         return groups;
     }
@@ -262,7 +267,7 @@ public final class Membership implements AutoCloseable {
                 var _ = closing.await(Leadership.LOOK_MILLIS, TimeUnit.MILLISECONDS);
             }
         } catch (ExecutionException | TimeoutException failed) {
-            LOG.info("no other member leads instead of this server: {}", failed.getMessage());
+            LOG.info("the leadership transfer at shutdown has failed: {}", failed.getMessage());
         } catch (InterruptedException hurried) {
             Thread.currentThread().interrupt();
         }
@@ -306,13 +311,13 @@ public final class Membership implements AutoCloseable {
 
     private void lead(long term) {
         Consensus open = consensus;
-        // A member that has just resigned can be elected again before it restarts.
+        // A member that has just stepped down can be elected again before it restarts.
         if (open != null && comparison.hasFailed()) {
             resign(new IllegalStateException("its data differs from that of the former leader"));
         } else if (open != null && node.role() == Role.REPLICA) {
             LOG.info("this server leads the cluster, in term {}", term);
             log.lead(term, open);
-            // Others can only join when something was agreed on.
+            // Others can only join when something was committed.
             var _ = log.proof();
             node.follows(null);
             node.budget().suspendEviction(isTooSmall());
@@ -339,7 +344,7 @@ public final class Membership implements AutoCloseable {
     }
 
     private void resign(Throwable reason) {
-        LOG.warn("this server does not lead the cluster any more, and loads its data again: {}", reason.getMessage());
+        LOG.warn("this server steps down as the leader, and loads its data again: {}", reason.getMessage());
         if (node.role() == Role.PRIMARY) {
             node.become(Role.LOADING);
         }
@@ -387,7 +392,7 @@ public final class Membership implements AutoCloseable {
                 LOG.info("this server puts its data into a folder damaged-…, and copies that of {}", member);
                 IncomingCopy.giveUp(source().files(), source().directory(), next, node.clock());
             } else {
-                LOG.info("this server is too far behind to take part, and copies the data of {}", member);
+                LOG.info("this server is too far behind, and starts a full sync from {}", member);
                 parts.stored().change(next);
             }
             parts.restart().run();

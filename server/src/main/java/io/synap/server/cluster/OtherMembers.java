@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a member learns from the others while it runs. Thread-safe. It takes over the time of the leader, so that it can go on with it,
- * warns if its limits differ, and finds out which members run. The leader raises the feature level when all understand a higher one.
+ * Polls the status of the other members. Thread-safe. It follows the leader's clock for a failover, warns if the limits
+ * differ, and tracks which members are up. The leader raises the feature level when all support a higher one.
  */
 final class OtherMembers implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OtherMembers.class);
@@ -135,7 +135,7 @@ final class OtherMembers implements AutoCloseable {
         }
     }
 
-    /** Asks the leader about itself, and takes over its time. */
+    /** Fetches the leader's status, and adopts its time. */
     Standing ask(String leader) throws IOException {
         long begin = System.nanoTime();
         Standing answer = setups.ask(leader);

@@ -1,6 +1,6 @@
 /**
- * This server as a member of a cluster. Start with {@code Membership}. {@code MemberCopy} copies the data before a server votes, and
- * {@code Comparison} finds members whose data differs.
+ * This server as a member of a cluster. Start with {@code ClusterMembership}. {@code MemberFullSync} syncs the data
+ * before a server votes, and {@code DivergenceDetector} finds members whose data differs.
  */
 @NullMarked
 package io.synap.server.cluster;

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the leader of a cluster for the clients of another member, and ends what former leaders have not answered, because they
- * may never do so. Confined to one event loop.
+ * Finds the leader of a cluster for the clients of another member, and aborts requests in flight to former leaders,
+ * which may never respond. Confined to one event loop.
  */
 public final class LeaderRoute {
     /** A request that needs a leader. Its client can have disconnected in the meantime. */
@@ -54,7 +54,7 @@ public final class LeaderRoute {
     private final Node node;
     private final Vertx vertx;
     private final Context context;
-    /** What leaders have not answered completely, with these leaders. */
+    /** The requests in flight, with their leaders. */
     private final Map<Runnable, Server> underWay = new HashMap<>();
     /** When each group was last seen with a leader. */
     private final Map<Integer, Long> ledNanos = new HashMap<>();
@@ -185,7 +185,7 @@ public final class LeaderRoute {
         });
     }
 
-    /** Adds what a leader has to answer, with what ends it without an answer. */
+    /** Adds what a leader has to answer, with what ends it without a response. */
     public void add(Runnable end, Server leader) {
         underWay.put(end, leader);
         Leadership leadership = node.leadership();

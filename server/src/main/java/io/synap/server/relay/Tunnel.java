@@ -14,8 +14,8 @@ import io.vertx.core.net.NetSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes on the bytes of a client's connection to another server, and what that server answers. Confined to the event loop that
- * both connections have. A side that reads slowly slows down the other one. The connections close together.
+ * Forwards the bytes of a client's connection to another server, and what that server answers. Confined to the event
+ * loop that both connections have. A side that reads slowly slows down the other one. The connections close together.
  */
 public final class Tunnel extends HalfCloseHandler {
     private final NetSocket server;
@@ -28,7 +28,7 @@ public final class Tunnel extends HalfCloseHandler {
     }
 
     /**
-     * Starts to pass on bytes.
+     * Starts to forward bytes.
      *
      * @param context of this handler, in the pipeline of the client
      * @param hasEnded whether the client sends nothing more
@@ -87,7 +87,7 @@ public final class Tunnel extends HalfCloseHandler {
         }
     }
 
-    /** The client still reads the answers, unless TLS ends both directions. */
+    /** The client still reads the responses, unless TLS ends both directions. */
     @Override
     protected void inputEnded() {
         ChannelHandlerContext toServer = ((NetSocketInternal) server).channelHandlerContext();

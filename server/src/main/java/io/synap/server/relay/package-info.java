@@ -1,4 +1,4 @@
-/** How a member of a cluster passes on requests and connections to its leader, whatever their protocol. */
+/** How a member of a cluster forwards requests and connections to its leader, whatever their protocol. */
 @NullMarked
 package io.synap.server.relay;
 

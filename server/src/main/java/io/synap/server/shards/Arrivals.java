@@ -18,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives shards from other groups, on the leader. Thread-safe. See {@link Departure} for the steps.
+ * Receives migrating shards from other groups, on the leader. Thread-safe. See {@link Departure} for the steps.
  *
- * <p>Each answer has the sequence of the shard's last step, and the next question must name it. So a late question, or one of an
- * earlier attempt, changes nothing.
+ * <p>Each response has the sequence of the shard's last step, and the next request must name it. So a late request, or
+ * one of an earlier attempt, changes nothing.
  */
 final class Arrivals {
 
@@ -33,10 +33,10 @@ final class Arrivals {
     /** A shard that is taken over counts as moved at least so much more often than any group knows. */
     static final long TAKEN_OVER_MOVES = 1 << 16;
 
-    /** The answer to {@link #BEGIN} if this group has got the shard before. */
+    /** The response to {@link #BEGIN} if this group has got the shard before. */
     static final long ARRIVED = -1;
 
-    /** What follows a piece. */
+    /** What follows a chunk. */
     static final int THEN_NOTHING = 0;
 
     static final int THEN_LOAD = 1;
@@ -107,7 +107,7 @@ final class Arrivals {
         }
     }
 
-    /** Keeps the next bytes of a copy; can load them, and serve the shard. */
+    /** Stores the next chunk; can load the chunks, and serve the shard. */
     Body piece(DataInputStream in) throws IOException, InterruptedException {
         int index = in.readInt();
         long after = in.readLong();

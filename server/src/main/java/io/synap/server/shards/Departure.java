@@ -22,17 +22,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One attempt to move a shard to another group, on the leader of the group that has it. Confined to one thread.
+ * One attempt to migrate a shard to another group, on the leader of the group that has it. Confined to one thread.
  *
  * <ol>
  *   <li>It sends an image of the shard, and then the shard's operations from the log, while clients use the shard.
- *   <li>When the other group has almost everything, this one agrees that the shard is leaving. Requests for it wait.
- *   <li>The other group gets the last operations, and agrees that it serves the shard.
+ *   <li>When the other group has almost everything, this one commits that the shard is leaving. Requests for it wait.
+ *   <li>The other group gets the last operations, and commits that it serves the shard.
  *   <li>This group removes its data, and tells clients where the shard is.
  * </ol>
  *
- * <p>After a failure in the first step nothing has changed for clients. After the second step there is no way back, because the other
- * group may serve the shard already: each leader of this group attempts again until that group confirms it.
+ * <p>After a failure in the first step nothing has changed for clients. After the second step there is no way back,
+ * because the other group may serve the shard already: each leader of this group attempts again until that group
+ * confirms it.
  */
 final class Departure {
 
@@ -75,7 +76,7 @@ final class Departure {
         Placement first = shard.placement();
         boolean isLeaving = first.state() == State.LEAVING;
         Placement leaving = isLeaving ? first : new Placement(State.LEAVING, to, first.moves() + 1);
-        // What follows relies on what the group has agreed on, not on what only this node has executed.
+        // What follows relies on what the group has committed, not on what only this node has executed.
         writer.change(isLeaving ? 1L << index : -1L, operations -> ensureMovable(first));
         step = begin(leaving.moves() - 1, isLeaving, shard.usedBytes());
         if (step == Arrivals.ARRIVED && !isLeaving) {
@@ -168,7 +169,7 @@ final class Departure {
         }
     }
 
-    /** An operation is in the log's files a moment after the members have agreed on it. */
+    /** An operation is in the log's files a moment after its commit. */
     private void addUntil(LogFollower follower, long last) throws IOException, InterruptedException {
         Semaphore readable = new Semaphore(0);
         Runnable wake = readable::release;

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lets one shard after the other leave this group, on its leader. Thread-safe. */
+/** Runs the outgoing shard migrations one at a time, on the leader. Thread-safe. */
 final class Departures {
 
     static final String MOVE = "move shard";
 
-    /** The answer to {@link #MOVE} while the shard is still here. */
+    /** The response to {@link #MOVE} while the shard is still here. */
     static final long UNDER_WAY = -1;
 
     private static final Logger LOG = LoggerFactory.getLogger(Departures.class);
@@ -133,7 +133,7 @@ final class Departures {
         if (last != null && !last.end().isDone()) {
             return;
         }
-        // The next one in turn, because the group of the last one can be away for long.
+        // The next one in turn, because the group of the last one can be unreachable for long.
         for (int i = 1; i <= Slots.SHARDS; i++) {
             int shard = (i + (last == null ? 0 : last.shard())) % Slots.SHARDS;
             Placement present = node.engine().shard(shard).placement();

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What administrators see of the groups of a cluster, and what they can change, on any member. Thread-safe; its methods wait. */
+/** The admin operations on shard groups, on any member. Thread-safe; its methods block. */
 public final class GroupAdmin {
 
     /**

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Changes which groups the cluster has, on the leaders. Thread-safe; one change follows the other. */
+/** Adds and removes shard groups, on the leaders. Thread-safe; changes are serialized. */
 final class GroupChanges {
 
     /** For the first group. */
@@ -30,7 +30,7 @@ final class GroupChanges {
 
     static final String REMOVE = "remove group";
 
-    /** For the group that is added. It is the only question that a group of another cluster answers. */
+    /** For the group that is added. It is the only request that a group of another cluster answers. */
     static final String JOIN = "join";
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupChanges.class);
@@ -70,7 +70,7 @@ final class GroupChanges {
                         present.members())
                 .with(Groups.FIRST, clients.members(Groups.FIRST)));
         try (GroupClient client = new GroupClient(clients.own(), 0, () -> members, () -> list, GroupClients.PATIENCE)) {
-            // The first question only checks, so that a mistake uses up no number.
+            // The first request only checks, so that a mistake uses up no number.
             int known = client.ask(JOIN, offer(list)).readInt();
             int number = known != 0 ? known : join(client);
             var _ = change(present -> present.with(number, members));
@@ -87,8 +87,8 @@ final class GroupChanges {
     }
 
     /**
-     * Gives up all shards, takes over the list, and answers the number of this group. For the list of the first group it only checks
-     * whether it could, and answers 0 then.
+     * Gives up all shards, adopts the topology, and returns the number of this group. For the topology of the first
+     * group it only checks whether it could, and returns 0 then.
      */
     Body join(DataInputStream in) throws IOException, InterruptedException {
         GroupList offered = GroupList.parse(in.readUTF());
@@ -183,7 +183,7 @@ final class GroupChanges {
         }
     }
 
-    /** Changes the list, and returns it. */
+    /** Changes the topology, and returns it. */
     GroupList change(UnaryOperator<GroupList> change) throws IOException, InterruptedException {
         changing.lockInterruptibly();
         try {

@@ -15,14 +15,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the leader of a group, and looks for it again after a failure. Confined to one thread, which waits for the answers.
+ * Sends RPCs to the leader of one shard group, and rediscovers it after a failure. Confined to one thread, which
+ * blocks.
  *
- * <p>A question has the text of the cluster, the numbers of the group that asks and of the one that is meant,
- * its kind, and a body. An answer has a status, and a body or a reason.
+ * <p>A request has the cluster id, the numbers of the sending and the target group, its kind, and a body. A response
+ * has a status, and a body or a reason.
  */
 public final class GroupClient implements Closeable {
 
-    /** Writes the body of a question or of an answer. */
+    /** Writes the body of a request or of a response. */
     @FunctionalInterface
     public interface Body {
         Body NONE = out -> {};
@@ -43,7 +44,7 @@ public final class GroupClient implements Closeable {
 
     /**
      * @param own the group of this node, whose certificates are used
-     * @param number of the group that is meant; other groups refuse the questions
+     * @param number of the group that is meant; other groups refuse the requests
      * @param members those that are asked for their leader
      */
     GroupClient(Group own, int number, Supplier<List<Member>> members, Supplier<GroupList> list, Duration patience) {
@@ -55,7 +56,7 @@ public final class GroupClient implements Closeable {
     }
 
     /**
-     * Returns the body of the answer.
+     * Returns the body of the response.
      *
      * @throws IOException a {@link RefusedException}, or another one if the outcome is not known
      */
@@ -114,7 +115,7 @@ public final class GroupClient implements Closeable {
         throw missing;
     }
 
-    /** Ends the connection; the next question opens another one. */
+    /** Ends the connection; the next request opens another one. */
     @Override
     public void close() throws IOException {
         GroupLink open = link;

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  */
 public record GroupClients(Node node, Group own, Supplier<String> listText) {
 
-    /** For most questions. Some wait until a majority has agreed, or until a shard is loaded. */
+    /** For most requests. Some wait for a commit, or until a shard is loaded. */
     static final Duration PATIENCE = Duration.ofSeconds(15);
 
     public GroupClients(Node node, Group own) {

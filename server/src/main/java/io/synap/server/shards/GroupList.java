@@ -9,9 +9,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The groups of a cluster, as each one keeps them among its records. Immutable. The first group decides which there are.
+ * The shard groups of a cluster, as each one keeps them among its records. Immutable. The first group decides which
+ * there are.
  *
- * @param cluster a random text that all groups of one cluster have; empty before a group was added
+ * @param cluster a random id that all groups of one cluster have; empty before a group was added
  * @param self the number of the group that keeps this list
  * @param last the highest number that was given to a group
  * @param members where each group was last reached

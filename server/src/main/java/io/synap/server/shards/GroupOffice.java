@@ -38,10 +38,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a member does for the other groups of its cluster: it watches them, and answers their questions if it leads. Thread-safe. */
+/** Handles the RPCs of other shard groups on the leader, and polls those groups on every member. Thread-safe. */
 public final class GroupOffice implements AutoCloseable {
 
-    /** Answers one kind of question on the leader, on a thread that can wait. */
+    /** Handles one kind of request on the leader, on a thread that can block. */
     @FunctionalInterface
     public interface Handler {
         /** @throws IOException a {@link RefusedException} if there is no use in asking again */
@@ -51,7 +51,7 @@ public final class GroupOffice implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(GroupOffice.class);
     private static final int QUESTIONS_MAX = 64;
 
-    /** Those for questions, and a few for each other group. */
+    /** Those for requests, and a few for each other group. */
     private static final int THREADS_MAX = 512;
 
     private static final long CLOSE_SECONDS_MAX = 30;
@@ -81,7 +81,7 @@ public final class GroupOffice implements AutoCloseable {
     /** Released when the list of groups has changed. */
     private final Semaphore changed = new Semaphore(0);
 
-    /** @param log this member's own log of what was agreed on */
+    /** @param log this member's own log of what was committed */
     public GroupOffice(Node node, Group group, OperationLog log) {
         this(new GroupClients(node, group), log);
         node.groups().gathering(features);
@@ -115,7 +115,7 @@ public final class GroupOffice implements AutoCloseable {
         return new GroupOffice(new GroupClients(node, group, () -> storedList(node)), log);
     }
 
-    /** Sets what a group has to meet that is added. */
+    /** Sets the requirements for a joining group. */
     public void require(JoinTerms terms) {
         changes.require(terms);
     }
@@ -203,7 +203,7 @@ public final class GroupOffice implements AutoCloseable {
                 .writeTo(out);
     }
 
-    /** Answers a question of a {@link GroupClient}. It does not wait. */
+    /** Handles a request of a {@link GroupClient}. It does not block. */
     public CompletableFuture<byte[]> answer(ByteBuffer question) {
         if (!questions.tryAcquire()) {
             return CompletableFuture.failedFuture(new IOException("other groups have too many open questions"));
@@ -231,7 +231,7 @@ public final class GroupOffice implements AutoCloseable {
         } catch (InterruptedException stopping) {
             return failure(GroupClient.FAILED, new IOException("the server is stopping"));
         } catch (RuntimeException failed) {
-            LOG.error("a question of another group has failed", failed);
+            LOG.error("an RPC of another shard group has failed", failed);
             return failure(GroupClient.FAILED, failed);
         }
     }
@@ -248,7 +248,7 @@ public final class GroupOffice implements AutoCloseable {
             return handler;
         }
         GroupList list = clients.list();
-        // A member of the first group can ask before it knows that the cluster has got a text.
+        // A member of the first group can ask before it knows that the cluster has got an id.
         if (!cluster.equals(list.cluster()) && !(cluster.isEmpty() && list.self() == Groups.FIRST)) {
             throw new RefusedException("the servers of group " + group + " belong to another cluster");
         }

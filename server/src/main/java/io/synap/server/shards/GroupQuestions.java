@@ -40,12 +40,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the features of the server ask the leaders of groups, the own one included, over connections that stay open. Thread-safe.
- * Questions wait, so event loops only {@link #start} jobs. A {@link SynapException} of a handler is thrown to the one who asks.
+ * Sends RPCs to the leaders of shard groups, the own one included, over pooled connections. Thread-safe. RPCs block, so
+ * event loops only {@link #start} jobs. A handler's {@link SynapException} is rethrown to the caller.
  */
 public final class GroupQuestions implements Gathering {
 
-    /** Answers for some shards of this group. One question follows the other. */
+    /** Handles a request for some shards of this group. Requests are serialized. */
     @FunctionalInterface
     public interface Part {
         /** @param shards not empty; bit i is shard i */
@@ -64,7 +64,7 @@ public final class GroupQuestions implements Gathering {
     private static final long AGAIN_MILLIS = 100;
     private static final int IDLE_MAX = 4;
 
-    /** Each one holds the answers of all groups on the heap. */
+    /** Each one holds the responses of all groups on the heap. */
     private static final int JOBS_MAX = 4;
 
     private static final int JOBS_WAITING_MAX = 256;
@@ -84,7 +84,7 @@ public final class GroupQuestions implements Gathering {
             new ArrayBlockingQueue<>(JOBS_WAITING_MAX),
             Thread.ofPlatform().name("synap-gather-", 0).daemon().factory());
 
-    /** The groups that were last told something without success. */
+    /** The groups whose last RPC has failed. */
     private final Set<Integer> silent = ConcurrentHashMap.newKeySet();
 
     /** By the number of the group. */
@@ -109,7 +109,7 @@ public final class GroupQuestions implements Gathering {
         return clients.list().self();
     }
 
-    /** Sets who answers one kind of question. */
+    /** Registers the handler for one kind of RPC. */
     public void on(String kind, Handler handler) {
         handlers.accept(kind, question -> {
             try {
@@ -127,7 +127,7 @@ public final class GroupQuestions implements Gathering {
         });
     }
 
-    /** Sets who answers one kind of question of a {@link Gathering.Job}. */
+    /** Registers the handler for one kind of RPC of a {@link Gathering.Job}. */
     public void onShards(String kind, Part part) {
         ReentrantLock turn = new ReentrantLock();
         Access[] access = new Access[1];
@@ -183,7 +183,7 @@ public final class GroupQuestions implements Gathering {
     }
 
     /**
-     * Asks a group once.
+     * Calls a group once.
      *
      * @throws IOException if the outcome is not known
      */
@@ -211,10 +211,10 @@ public final class GroupQuestions implements Gathering {
     }
 
     /**
-     * Asks until there is an answer, so a question can arrive twice.
+     * Retries until there is a response, so a request can arrive twice.
      *
      * @param group tells which one it is by now; 0 while there is none
-     * @throws SynapException NO_LEADER if there is no answer within the time
+     * @throws SynapException NO_LEADER if there is no response within the time
      */
     public DataInputStream insist(IntSupplier group, long millis, String kind, Body body) throws InterruptedException {
         Attempts attempts = new Attempts(millis);
@@ -303,7 +303,7 @@ public final class GroupQuestions implements Gathering {
                 .toArray();
     }
 
-    /** The attempts to get one answer. */
+    /** The attempts to get one response. */
     private final class Attempts {
         private final long deadline;
         private SynapException reason = new SynapException(ErrorCode.SHARD_MOVING);

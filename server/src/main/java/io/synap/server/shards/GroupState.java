@@ -13,10 +13,10 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * What the leader of a group says about it. Immutable.
+ * The status of a shard group, from its leader. Immutable.
  *
- * @param moves the shards that it has, with how often each one has moved
- * @param leaving those of them that it sends to another group; bit i is shard i
+ * @param moves its shards, with how often each one has migrated
+ * @param leaving those that are migrating to another group; bit i is shard i
  * @param usedBytes the size of its data
  */
 public record GroupState(

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the leader of another group again and again where it is and which shards it has, until that group is removed. It runs on each
- * member, on a thread of its own.
+ * Polls another shard group for its leader and its shards, until that group is removed. It runs on each member, on its
+ * own thread.
  */
 final class GroupWatch {
 

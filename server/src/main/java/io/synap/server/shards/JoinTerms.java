@@ -13,7 +13,7 @@ public interface JoinTerms {
      * On the leader of the group that is added.
      *
      * @param joins false if it only checks
-     * @throws IOException a {@link RefusedException} if it does not meet the terms
+     * @throws IOException a {@link RefusedException} if it does not meet the requirements
      */
     void accept(DataInputStream in, boolean joins) throws IOException, InterruptedException;
 }

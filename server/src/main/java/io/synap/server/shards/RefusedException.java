@@ -2,7 +2,7 @@ package io.synap.server.shards;
 
 import java.io.IOException;
 
-/** A group refuses something for a reason that does not end by itself, so there is no use in asking again. */
+/** A shard group has refused an RPC permanently, so a retry is useless. */
 public final class RefusedException extends IOException {
 
     public RefusedException(String reason) {

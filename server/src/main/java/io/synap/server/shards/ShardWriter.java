@@ -14,7 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Executes the operations of moves on the leader, and waits until the group has agreed on them. Thread-safe; not for event loops. */
+/** Executes migration operations on the leader, and waits for their commit. Thread-safe; not for event loops. */
 final class ShardWriter {
 
     /** Decides under the locks what is executed. */
@@ -116,7 +116,7 @@ final class ShardWriter {
                 agreed.wait(CHECK_MILLIS);
             }
         }
-        // A leader that has handed over lets everyone go who waits, although its successor can have written by then.
+        // A leadership transfer releases all waiters, although the successor can have written by then.
         if (node.role() != Role.PRIMARY) {
             throw new IOException("this server does not lead any more");
         }

@@ -10,8 +10,8 @@ import io.synap.server.value.NativeText;
 import java.util.Objects;
 
 /**
- * What keeps a shard in its group: a topic, its partitions and its exclusive groups change together, which only one group can do.
- * Stateless.
+ * Checks whether a shard can migrate: a topic, its partitions and its exclusive groups change together, which only one
+ * group can do. Stateless.
  */
 final class Ties {
 

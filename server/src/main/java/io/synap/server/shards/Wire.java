@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Encodes the parts of questions and answers that have no fixed length. Stateless. */
+/** Encodes the variable-length fields of RPCs between shard groups. Stateless. */
 public final class Wire {
     private Wire() {}
 

@@ -1,6 +1,6 @@
 /**
- * Several groups of nodes as one cluster. Each group agrees on its own operations and serves some of the shards; this package lets the
- * groups find each other, and moves shards between them.
+ * Sharding. Each shard group is a Raft group that serves some of the shards. This package has the topology, the RPCs
+ * between groups, and shard migration.
  */
 @NullMarked
 package io.synap.server.shards;

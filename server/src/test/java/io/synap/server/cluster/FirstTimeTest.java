@@ -28,7 +28,7 @@ final class FirstTimeTest {
             true,
             kept -> {});
 
-    /** Each of the others knows the hour, guesses it, or is away. */
+    /** Each of the others knows the hour, guesses it, or is unreachable. */
     private void learn(String... others) throws IOException {
         FirstTime.learn(
                 time, List.of(others).stream().map(each -> new Member(each, "")).toList(), other -> {

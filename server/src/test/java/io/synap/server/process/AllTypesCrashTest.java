@@ -52,7 +52,7 @@ class AllTypesCrashTest {
                 try (ServerProcess server = ServerProcess.start(folder.resolve("primary"), settings);
                         RespClient client = new RespClient(server.respPort())) {
                     if (round > 0 && !differences(client, expected).isEmpty()) {
-                        // The step that was under way may be there, but only as a whole.
+                        // The step that was in flight may be there, but only as a whole.
                         AllTypes.execute(expected, seed, acknowledged.getAndIncrement());
                         assertThat(differences(client, expected))
                                 .as("after kill %d", round)

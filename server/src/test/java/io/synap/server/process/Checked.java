@@ -3,7 +3,7 @@ package io.synap.server.process;
 import java.io.IOException;
 import java.util.List;
 
-/** Load that knows what must be there after a hard stop. */
+/** A workload that knows what must be there after a crash. */
 interface Checked extends Runnable {
     /** How much was acknowledged so far; from any thread. */
     long acknowledged();

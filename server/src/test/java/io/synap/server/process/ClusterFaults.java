@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Disturbs a cluster, by one kind of fault after the other. Confined to one thread. */
+/** Injects faults into a cluster, one kind after the other. Confined to one thread. */
 final class ClusterFaults {
     @FunctionalInterface
     private interface Fault {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Requests with HTTP/2 that a member passes on, and that do not end well. */
+/** Requests with HTTP/2 that a member forwards, and that do not end well. */
 @Tag("nightly")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class ClusterHttp2Test {
@@ -95,7 +95,7 @@ class ClusterHttp2Test {
 
     @Test
     void aCancelledUploadStoresNothing() {
-        // More than a client may send before the member has passed on a part of it.
+        // More than a client may send before the member has forwarded a part of it.
         Iterable<byte[]> parts = () -> Stream.iterate(0, part -> part + 1)
                 .map(part -> {
                     if (part == 90) {

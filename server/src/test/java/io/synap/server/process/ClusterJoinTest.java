@@ -89,7 +89,7 @@ class ClusterJoinTest {
     @Test
     void foundersWithDifferentListsAreToldWhatToDo() {
         members.close();
-        // The first founds a cluster of two, and the other one would found one of three.
+        // The first bootstraps a cluster of two, and the other one would bootstrap one of three.
         members.start(3, list(members.node(3), members.node(4)));
         members.start(4, list(members.node(3), members.node(4), members.node(5)));
         members.awaitLog(3, "2 members survive no more failures than one member less; add or remove one");

@@ -186,7 +186,7 @@ class ClusterLeaderTest {
             Eventually.until(() -> !"OK".equals(members.call(full, "SET", "a", value)));
 
             assertThat(members.write("a", "2")).isNotEqualTo(full);
-            assertThat(server.log()).contains("is full, so it lets another member lead");
+            assertThat(server.log()).contains("is full, so it transfers the leadership");
         } finally {
             server.kill();
             members.wipe(full);

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Random;
 import org.slf4j.LoggerFactory;
 
-/** What clients do with a cluster, and what must be true about it. Thread-safe. */
+/** A client workload for a cluster, with its invariants. Thread-safe. */
 interface ClusterLoad {
     /** Sends requests to any member. */
     @FunctionalInterface

@@ -18,11 +18,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A member whose folder lacks what it has confirmed neither votes nor confirms before it has a copy. */
+/** A member whose folder lacks what it has confirmed neither votes nor confirms before it has a full sync. */
 @Tag("nightly")
 @Timeout(value = 400, unit = TimeUnit.SECONDS)
 class ClusterLostFolderTest {
-    private static final String ROLLED_BACK = "was put back from an earlier state";
+    private static final String ROLLED_BACK = "was rolled back to an earlier state";
 
     @TempDir
     Path folder;
@@ -58,7 +58,7 @@ class ClusterLostFolderTest {
             }
         }
         members.start(forgetful);
-        // The leader passes on with later entries what each member has confirmed.
+        // The leader forwards with later entries what each member has confirmed.
         for (int i = 0; i < 5; i++) {
             members.startMissing();
         }

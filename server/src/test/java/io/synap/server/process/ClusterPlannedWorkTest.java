@@ -28,7 +28,10 @@ import org.slf4j.LoggerFactory;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.JedisCluster;
 
-/** No request of a client with default settings fails while the leader hands over, or while the members restart in turn. */
+/**
+ * No request of a client with default settings fails while the leader transfers leadership, or while the members
+ * restart in turn.
+ */
 @Tag("nightly")
 @Timeout(value = 400, unit = TimeUnit.SECONDS)
 class ClusterPlannedWorkTest {

@@ -53,7 +53,7 @@ final class ClusterProcesses implements AutoCloseable {
         IntStream.range(0, COUNT).parallel().forEach(member -> start(member, before));
     }
 
-    /** @param ports where members agree, and where they copy each other's data */
+    /** @param ports the Raft ports and the replication ports */
     private ClusterProcesses(Path folder, @Nullable Hosts hosts, List<Integer> ports, String... settings) {
         this.folder = folder;
         this.hosts = hosts;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Servers that stand by, and take the place of a voter that is lost. */
+/** Spares, which replace a lost voter. */
 @Tag("nightly")
 @Timeout(value = 400, unit = TimeUnit.SECONDS)
 class ClusterSpareTest {
@@ -64,7 +64,7 @@ class ClusterSpareTest {
         int next = members.write("a", "3");
         Eventually.until(() -> "OK".equals(members.call(3, "SET", "a", "4")));
         Eventually.until(() -> "4".equals(members.callItself(3, "GET", "a")));
-        assertThat(members.get(3).log()).contains("does not answer any more").doesNotContain("takes its place");
+        assertThat(members.get(3).log()).contains("does not answer any more").doesNotContain("this server replaces it");
         assertThat(members.data(3).toFile().list()).noneMatch(name -> name.startsWith("damaged-"));
         members.awaitShown(next, 3, "spare");
 
@@ -112,7 +112,7 @@ class ClusterSpareTest {
         members.get(paused).resume();
         members.awaitLog(paused, "stands by as a spare");
 
-        // The former spare gets its place back after the loss of its disk.
+        // The former spare is promoted again after the loss of its disk.
         members.get(3).kill();
         members.wipe(3);
         members.get(paused).kill();

@@ -36,7 +36,7 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.JedisCluster;
 import redis.clients.jedis.exceptions.JedisException;
 
-/** Three servers that agree on every write, while processes are killed and paused, and a disk is lost. */
+/** Three servers that replicate every write, while processes are killed and paused, and a disk is lost. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterTest {
     private static final int WRITERS = 3;

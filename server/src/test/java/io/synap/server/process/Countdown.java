@@ -7,7 +7,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A key whose time to live must pass as the time of this process does, whatever the members' clocks show. For one client. */
+/** A key whose TTL must pass as the time of this process does, whatever the members' clocks show. For one client. */
 final class Countdown implements ClusterLoad {
     /** The time to live at some moment between two others. */
     private record Reading(long leftMillis, long beginNanos, long endNanos) {}

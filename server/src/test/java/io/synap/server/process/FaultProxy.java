@@ -90,7 +90,7 @@ public final class FaultProxy implements AutoCloseable {
                 each.setSoLinger(true, 0);
                 each.close();
             } catch (SocketException closed) {
-                // By the thread that passes on its bytes.
+                // By the thread that forwards its bytes.
             }
         }
         sockets.clear();

@@ -41,7 +41,7 @@ class PausePointTest {
     /** In this seed Ratis closes a joining server, which must join again. */
     private static final long JOINER_LOSES_LEADER = 13;
 
-    /** The faults of Ratis that {@code TermGuard} prevents, with the violation that shows each. */
+    /** The faults of Ratis that {@code RaftTermGuard} prevents, with the violation that shows each. */
     enum Fault {
         CONFIRM_AFTER_VOTE("offset \\d+ has .* and had .*"),
         TRUNCATE_COMMITTED("two connected members of three serve nothing|offset \\d+ has .*|(?s)n\\d has stopped.*"),

@@ -40,7 +40,7 @@ final class Pauses {
         return pauses;
     }
 
-    /** The members start without their {@code TermGuard}. */
+    /** The members start without their {@code RaftTermGuard}. */
     Pauses withoutTermGuard() throws IOException {
         Files.createFile(folder.resolve(UNGUARDED));
         return this;

@@ -411,7 +411,7 @@ class MovedShardTest {
                 .contains("first group");
     }
 
-    /** An office that is closed refuses a question in the same way as one whose threads are all busy. */
+    /** An RPC server that is closed refuses a request in the same way as one whose threads are all busy. */
     @Test
     void questionWithoutAThreadDoesNotCountAsOpen() {
         Node node = groups.node(2);

@@ -37,7 +37,7 @@ public final class TwoGroups implements AutoCloseable {
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-    /** Where the members agree, and where their clients connect by HTTP. */
+    /** The Raft ports and the HTTP ports of the members. */
     private final List<Integer> ports = new ArrayList<>();
 
     private final AtomicReferenceArray<@Nullable SynapServer> servers = new AtomicReferenceArray<>(2);
