@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A command that reads whole collections, in steps and from retained versions; {@link Request#run} executes it. Confined to one event loop.
  *
- * <p>It is atomic. One that only reads sees all its sources as they were at its start. One that writes does so in a unit, if its sources
- * are unchanged; if they are not, it calculates again in that unit, unless that {@link #takesTooLong}.
+ * <p>It is atomic. One that only reads sees all its sources as they were at its start. One that writes does so in a
+ * shard transaction, if its sources are unchanged; if they are not, it calculates again in that shard transaction,
+ * unless that {@link #takesTooLong}.
  */
 public abstract class Calculation implements Steps {
     private static final int SOURCES_MAX = 10_000;
@@ -56,7 +57,7 @@ public abstract class Calculation implements Steps {
     /** Handles about {@link Steps#ITEMS} items, and returns whether the result is complete. */
     protected abstract boolean advance(Request request);
 
-    /** Writes the reply, and in a unit the destination. */
+    /** Writes the reply, and in a shard transaction the destination. */
     protected abstract void finish(Request request);
 
     /**

@@ -41,7 +41,7 @@ public final class CollectionKeys {
         return shards;
     }
 
-    /** A handler that runs in a unit with the keys from the first argument to this one. */
+    /** A handler that runs in a shard transaction with the keys from the first argument to this one. */
     public static CollectionCommands.Handler locked(int lastKey, CollectionCommands.Handler handler) {
         return request -> {
             request.access().begin(shards(request, 1, lastKey));
@@ -54,15 +54,16 @@ public final class CollectionKeys {
     }
 
     /**
-     * For commands that log stored data and not only their arguments; call it before the unit. If it returns false the handler must
-     * return, and is called again.
+     * For commands that log stored data and not only their arguments; call it before the shard transaction. If it
+     * returns false the handler must return, and is called again.
      */
     public static boolean hasLogSpace(Request request) {
         return request.hasLogSpace(LARGE_RECORD_BYTES);
     }
 
     /**
-     * The collection of a key whose shard the unit holds; an absent key is an empty one. Valid until the next call or write.
+     * The collection of a key whose shard the shard transaction holds; an absent key is an empty one. Valid until the
+     * next call or write.
      *
      * @throws SynapException WRONG_TYPE
      */

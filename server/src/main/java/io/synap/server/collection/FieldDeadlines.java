@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The commands for the deadlines of the fields of a hash, and HGETDEL. Confined to one event loop. */
+/** The commands for hash field TTLs, and HGETDEL. Confined to one event loop. */
 final class FieldDeadlines {
     private static final ValueType HASH = ValueType.HASH;
 

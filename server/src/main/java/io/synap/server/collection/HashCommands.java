@@ -16,7 +16,7 @@ import io.synap.server.value.NativeText;
 import java.math.BigDecimal;
 import org.jspecify.annotations.Nullable;
 
-/** The commands on hashes, except those for the deadlines of fields. Confined to one event loop. */
+/** The commands on hashes, except those for field TTLs. Confined to one event loop. */
 final class HashCommands {
     private static final ValueType HASH = ValueType.HASH;
 

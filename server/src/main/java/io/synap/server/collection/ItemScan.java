@@ -24,7 +24,7 @@ public final class ItemScan {
     }
 
     /**
-     * Executes {@code key cursor [MATCH pattern] [COUNT count] [option]} in a unit.
+     * Executes {@code key cursor [MATCH pattern] [COUNT count] [option]} in a shard transaction.
      *
      * @param option asks for members only; empty if there are no pairs
      * @param pair writes the two elements of a pair

@@ -10,7 +10,7 @@ public final class Pops {
     /** The timeout of a command that does not wait. */
     public static final long NO_WAIT = -1;
 
-    /** Pops from a collection that has items, and writes the reply. It runs in the unit. */
+    /** Pops from a collection that has items, and writes the reply. It runs in the shard transaction. */
     @FunctionalInterface
     public interface Pop {
         /** @param key the argument with the key */

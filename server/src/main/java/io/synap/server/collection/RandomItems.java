@@ -29,7 +29,7 @@ public final class RandomItems implements Elements {
     }
 
     /**
-     * Executes {@code key [count [option]]} in a unit.
+     * Executes {@code key [count [option]]} in a shard transaction.
      *
      * @param option asks for pairs; empty if there are none
      * @param pair writes the two elements of a pair

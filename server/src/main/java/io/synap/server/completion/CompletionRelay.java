@@ -15,7 +15,7 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.function.Predicate;
 
-/** Passes the tasks of {@link Completions} on to the group of the cluster that serves their room or queue. Thread-safe. */
+/** Forwards the tasks of {@link Completions} to the shard group that serves their room or queue. Thread-safe. */
 final class CompletionRelay {
     private static final String TASK = "completion";
 

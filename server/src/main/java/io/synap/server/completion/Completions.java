@@ -71,7 +71,7 @@ public final class Completions implements RedriveObserver, AutoCloseable {
         thread.start();
     }
 
-    /** Exchanges tasks with the other groups of the cluster, which serve some of the rooms. */
+    /** Exchanges tasks with the other shard groups, which serve some of the rooms. */
     public void connect(GroupQuestions questions) {
         relay = new CompletionRelay(questions, task -> !stopped && tasks.offer(task));
     }
@@ -197,7 +197,7 @@ public final class Completions implements RedriveObserver, AutoCloseable {
         }
     }
 
-    /** What follows from the redrives that have ended, or have moved to another group of the cluster. */
+    /** What follows from the redrives that have ended, or have moved to another shard group. */
     private List<Task> checkRedrives() {
         List<Task> next = new ArrayList<>();
         try {

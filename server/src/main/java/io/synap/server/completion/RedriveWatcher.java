@@ -20,7 +20,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks redrives until they end. Confined to one thread. A redrive continues after a restart, but is no longer watched.
+ * Polls redrives until they end. Confined to one thread. A redrive continues after a restart, but is no longer watched.
  */
 final class RedriveWatcher {
     /** A redrive by the source of its dead letters. */
@@ -51,7 +51,7 @@ final class RedriveWatcher {
         watched.add(redrive);
     }
 
-    /** Removes and returns the redrives whose shards another group of the cluster serves by now. */
+    /** Removes and returns the redrives whose shards another shard group serves by now. */
     List<Watched> moved() {
         Groups groups = access.groups();
         List<Watched> moved = watched.stream()

@@ -1,6 +1,6 @@
 /**
  * Reports the results of long operations by events in the rooms {@code request_ID} and {@code user_ID}. Reading order:
- * {@code Requester}, {@code Completions}, {@code CompletionRooms}.
+ * {@code OperationRequester}, {@code CompletionPublisher}, {@code CompletionRoomWriter}.
  */
 @NullMarked
 package io.synap.server.completion;

@@ -28,8 +28,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns a payload into the operations that create its key, and applies them as one record. Confined to the thread of its access,
- * which reuses it: call {@link #prepare}, {@link #apply} and, in any case, {@link #clear}.
+ * Turns a payload into the operations that create its key, and applies them as one record. Confined to the thread of
+ * its accessor, which reuses it: call {@link #prepare}, {@link #apply} and, in any case, {@link #clear}.
  */
 public final class KeyRestore {
 
@@ -191,7 +191,7 @@ public final class KeyRestore {
     }
 
     /**
-     * Replaces what has the name. The key's shard must be in a unit.
+     * Replaces what has the name. The key's shard must be in a shard transaction.
      *
      * @throws SynapException NO_PERMISSION, LIMIT_REACHED; then nothing has changed
      */

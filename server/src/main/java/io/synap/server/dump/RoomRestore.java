@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * Writes the operations that create a room from the items of a stream. It gets them twice: first in {@link #survey}, then in
  * {@link #add}. Confined to one command.
  *
- * <p>An event can be pending after its removal, but only an event that exists can become pending. So a stand-in is appended for
- * each such event, and removed at the end.
+ * <p>An event can be pending after its removal, but only an event that exists can become pending. So a placeholder is
+ * appended for each such event, and removed at the end.
  */
 final class RoomRestore {
 
@@ -66,7 +66,7 @@ final class RoomRestore {
     /** The ids of pending events that are not appended yet. */
     private final TreeSet<StreamId> pending = new TreeSet<>();
 
-    /** The stand-ins after the first event. Those before it are trimmed. */
+    /** The placeholders after the first event. Those before it are trimmed. */
     private final List<EventId> gaps = new ArrayList<>();
 
     private long events;

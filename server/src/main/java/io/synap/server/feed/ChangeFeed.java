@@ -185,7 +185,7 @@ public final class ChangeFeed implements AutoCloseable {
         share();
     }
 
-    // --- Figures ---
+    // --- Metrics ---
 
     /** The number of subscribers, including waiting requests. */
     public int subscribers() {

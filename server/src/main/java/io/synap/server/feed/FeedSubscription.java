@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Sends changes to a receiver as they happen. Its public methods are thread-safe.
  *
  * <p>The size of the changes in transit is limited. Above the limit the feed keeps only the position, and reads the log
- * from there when the receiver has room again.
+ * from there when the receiver has capacity again.
  */
 public final class FeedSubscription extends FeedReader {
     private final ChangeFeed feed;

@@ -28,8 +28,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renames, copies and moves a key of any type, or a room that counts as one, as one record of the log. Confined to the thread of its
- * access. The source is in the current database. A {@link SynapException} means that nothing was changed.
+ * Renames, copies and moves a key of any type, or a room that counts as one, as one record of the log. Confined to the
+ * thread of its accessor. The source is in the current database. A {@link SynapException} means that nothing was
+ * changed.
  */
 public final class KeyMoves {
 

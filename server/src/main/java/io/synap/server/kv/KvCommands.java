@@ -16,8 +16,8 @@ import io.synap.server.node.Access;
 import io.synap.server.node.OperationBatch;
 
 /**
- * The key-value commands for all transports. Confined to the thread of its access. Arguments must stay valid during the call;
- * an outcome is valid until the next call.
+ * The key-value service for all transports. Confined to the thread of its accessor. Arguments must stay valid during
+ * the call; an outcome is valid until the next call.
  *
  * <p>A {@link SynapException} means that nothing was changed.
  */

@@ -8,7 +8,7 @@ import io.synap.protocol.text.ByteSize;
 public record TransactionLimit(long bytesMax) {
     public static final TransactionLimit DEFAULT = new TransactionLimit(256L << 20);
 
-    /** A unit and the log each have a copy of the writes, in addition to {@code memory.max}. */
+    /** A shard transaction and the log each have a copy of the writes, in addition to {@code memory.max}. */
     public static TransactionLimit of(long setting, long memoryBytesMax) {
         boolean isSmall = memoryBytesMax != 0 && memoryBytesMax < 1L << 30;
         return new TransactionLimit(setting != 0 ? setting : DEFAULT.bytesMax / (isSmall ? 2 : 1));

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of one thread to the shards: every read and write goes through it. Confined to that thread; each event loop has
+ * One thread's handle to the shards: every read and write goes through it. Confined to that thread; each event loop has
  * one.
  *
  * <p>For each batch of requests, call {@link #tick} once. Before each write, call {@link #hasLogSpace}; if it returns false,
@@ -99,14 +99,14 @@ public final class Access extends ShardHolder {
         return new SynapException(ErrorCode.NO_PERMISSION, "only the server writes to this room");
     }
 
-    /** Whether the log has space for operations of this total size. A unit checks before it begins. */
+    /** Whether the log has space for operations of this total size. A transaction checks before it begins. */
     public boolean hasLogSpace(long bytes) {
         return isInUnit() || space.takes(bytes);
     }
 
     /** Makes sure that the log has space for one more operation than {@link #hasLogSpace} was called for. */
     void ensureLogSpace() {
-        // A unit is one record, and must not stop halfway.
+        // A transaction is one record, and must not stop halfway.
         if (!hasUnitWritten()) {
             space.ensure();
         }
@@ -307,7 +307,7 @@ public final class Access extends ShardHolder {
         admission.admitRemoval();
     }
 
-    /** Applies and logs operations whose shards are all locked by this access. */
+    /** Applies and logs operations whose shards are all locked by this accessor. */
     public void applyLocked(OperationBatch batch) {
         session.ensureNone();
         stamp(batch);
@@ -333,7 +333,7 @@ public final class Access extends ShardHolder {
         }
     }
 
-    /** Applies and logs an operation of a move. The shard is locked by this access. */
+    /** Applies and logs an operation of a move. The shard is locked by this accessor. */
     public void move(int index, long operation) {
         node.ensureServing();
         Shard shard = node.shard(index);
@@ -407,7 +407,7 @@ public final class Access extends ShardHolder {
         node.activity.report();
     }
 
-    /** Makes this the access of an event loop. See {@link LogWaker#gatherOn}. */
+    /** Makes this the accessor of an event loop. See {@link LogWaker#gatherOn}. */
     public void gatherOn(Executor loop) {
         isPatient = false;
         waker.gatherOn(loop);
@@ -421,12 +421,15 @@ public final class Access extends ShardHolder {
         return progress.takeAwaited();
     }
 
-    /** The log position of the last write through this access; 0 without persistence. */
+    /** The log position of the last write through this accessor; 0 without persistence. */
     public long lastWrite() {
         return progress.last();
     }
 
-    /** Counts all writes to a shard so far as those of this access, because another thread has made them for its client. */
+    /**
+     * Counts all writes to a shard so far as those of this accessor, because another thread has made them for its
+     * client.
+     */
     public void adoptWrites(int shard) {
         lockAny(1L << shard);
         try {

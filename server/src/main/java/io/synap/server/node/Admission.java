@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks before an operation is appended whether memory and disk have space for it, and evicts keys if the policy
- * allows that. Confined to the thread of its access.
+ * allows that. Confined to the thread of its accessor.
  *
  * <p>The size of an operation is first estimated by its encoded form. If that does not fit, its shard calculates by how
  * much the state would grow: not at all if the operation would be refused, little if it replaces something.
@@ -37,7 +37,7 @@ final class Admission {
      */
     private static final int ROUNDS_MAX = 4;
 
-    /** How much a unit that has written may add beyond the limit, if nothing can be evicted for it. */
+    /** How much a transaction that has written may add beyond the limit, if nothing can be evicted for it. */
     private static final long OVERDRAFT_BYTES_MAX = 64L << 20;
 
     /** With this much free, the memory use is read once in the interval, because that takes as long as several commands. */
@@ -61,7 +61,7 @@ final class Admission {
 
     private long nanosRead;
 
-    /** What units have overdrawn since {@link #settle}. */
+    /** What transactions have overcommitted since {@link #settle}. */
     private long owed;
 
     Admission(Node node, Eviction eviction) {
@@ -231,8 +231,9 @@ final class Admission {
     }
 
     /**
-     * Whether a unit may use memory that is not free. Nothing is evicted within a unit, because its commands rely on what they have
-     * read; {@link #settle} does that later. A unit that has written continues, so that it does not stop halfway.
+     * Whether a transaction may use memory that is not free. Nothing is evicted within a transaction, because its
+     * commands rely on what they have read; {@link #settle} does that later. A transaction that has written continues,
+     * so that it does not stop halfway.
      */
     private boolean overdraws(long need, boolean ofKeys, Unit unit) {
         if (fits(need, ofKeys)) {
@@ -248,7 +249,7 @@ final class Admission {
         return true;
     }
 
-    /** Evicts keys for what units have overdrawn. */
+    /** Evicts keys for what transactions have overcommitted. */
     void settle(Access access) {
         if (owed == 0 || access.isInUnit()) {
             return;

@@ -3,7 +3,8 @@ package io.synap.server.node;
 import io.synap.server.time.NodeTime;
 
 /**
- * The time of an access' current batch, on the scale of all times in the state. Confined to the thread of that access.
+ * The time of an accessor's current batch, on the scale of all times in the state. Confined to the thread of that
+ * accessor.
  */
 final class BatchTime {
     private final NodeTime time;

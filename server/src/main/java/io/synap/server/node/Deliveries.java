@@ -15,8 +15,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that live subscriptions hold, so that a subscription learns at once when one of its messages is settled
- * by another client. Thread-safe.
+ * Tracks the unacknowledged messages of subscriptions, so that a subscription learns at once when one of its messages
+ * is settled by another client. Thread-safe.
  *
  * <p>This is only a hint, because leases also expire. A subscription checks the queue when a lease should have expired,
  * and finds there what it has missed here.

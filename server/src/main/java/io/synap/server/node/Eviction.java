@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.random.RandomGenerator;
 
 /**
- * Deletes keys according to the eviction policy; each deletion is logged. Confined to the thread of its access. It
- * locks one shard at a time, so it must run outside of units.
+ * Deletes keys according to the eviction policy; each deletion is logged. Confined to the thread of its accessor. It
+ * locks one shard at a time, so it must run outside of transactions.
  */
 final class Eviction {
     /** The number of consecutive misses after which eviction stops, although there are keys. */

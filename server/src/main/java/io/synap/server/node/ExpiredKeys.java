@@ -9,8 +9,8 @@ import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 
 /**
- * The ADVANCE operation. When it is logged, it contains the names of the removed keys for readers of the log. Confined
- * to the thread of its access, which reuses it.
+ * Builds the ADVANCE operation. When it is logged, it contains the names of the removed keys for readers of the log.
+ * Confined to the thread of its accessor, which reuses it.
  */
 final class ExpiredKeys implements ValueSink {
     /** A step ends when the names have this size, so that log records stay small. */
@@ -28,7 +28,7 @@ final class ExpiredKeys implements ValueSink {
     private int used;
     private int database;
 
-    /** @param fields is told the hashes whose fields expire */
+    /** @param fields receives the hashes whose fields expire */
     ExpiredKeys(ValueSink fields) {
         this.fields = fields;
     }

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Executes commands on all shards while these are in several groups of a cluster. Implementations are thread-safe. */
+/** Fans a command out to all shard groups and merges the results. Implementations are thread-safe. */
 public interface Gathering {
     /** For a server that is no member, but has the data of one. */
     Gathering NONE = new Gathering() {

@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups of nodes that form a cluster, and which shards each one serves. Thread-safe. A single server and a cluster that no
- * group was added to are group 1, with all shards.
+ * The shard groups that form a cluster, and which shards each one serves. Thread-safe. A single server and a cluster
+ * that no group was added to are group 1, with all shards.
  *
  * <p>What this node knows of other groups can be a moment old. Only the state of a shard decides whether it is served here.
  */
@@ -37,7 +37,7 @@ public final class Groups {
     private final Map<Integer, Server> leaders = new ConcurrentHashMap<>();
     private final List<Consumer<Server>> listeners = new CopyOnWriteArrayList<>();
 
-    /** What the other groups have said. */
+    /** The placements that other groups reported. */
     private final AtomicReferenceArray<@Nullable Placement> told = new AtomicReferenceArray<>(Slots.SHARDS);
 
     /** When the placement of each shard has last changed here. */

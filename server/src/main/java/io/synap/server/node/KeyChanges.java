@@ -13,8 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Tells watches and the caches of clients when a key or a room changes. Thread-safe. An observer that is added before a read learns of
- * the first change after that read.
+ * Notifies watches and client-side caches when a key or a room changes. Thread-safe. An observer that is added before a
+ * read learns of the first change after that read.
  */
 public final class KeyChanges {
     /** The memory for the names that caches have read. Above it, old names count as changed. */
@@ -64,7 +64,7 @@ public final class KeyChanges {
         }
     }
 
-    /** @param allNames whether it is told every name, not only those of {@link #track} */
+    /** @param allNames whether it is notified of every name, not only those of {@link #track} */
     public void add(Cache cache, boolean allNames) {
         use();
         caches.add(cache);
@@ -73,7 +73,7 @@ public final class KeyChanges {
         }
     }
 
-    /** The cache can still be told the names that it has tracked. */
+    /** The cache can still be notified of the names that it has tracked. */
     public void remove(Cache cache) {
         ofAllNames.remove(cache);
         if (caches.remove(cache) && caches.isEmpty()) {
@@ -92,7 +92,7 @@ public final class KeyChanges {
         return caches.size();
     }
 
-    /** Tells a cache the next change of a name. */
+    /** Notifies a cache of the next change of a name. */
     public void track(Cache cache, long name, int length) {
         int shard = Slots.shardOf(name, length);
         while (tracked.bytes() > TRACKED_BYTES_MAX) {

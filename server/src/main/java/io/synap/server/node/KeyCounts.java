@@ -12,7 +12,7 @@ import io.synap.protocol.Slots;
 public record KeyCounts(long keys, long expiring) {
     /** Never waits for a script: in a shard that one holds, expired keys count until they are removed. */
     public static KeyCounts of(ShardReader reader, int database) {
-        // A unit holds locks, so it may not wait for others.
+        // A transaction holds locks, so it may not wait for others.
         int unless = reader.isInUnit() ? ShardLock.BRIEF : ShardLock.LONG;
         long keys = 0;
         long expiring = 0;

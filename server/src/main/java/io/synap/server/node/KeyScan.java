@@ -8,7 +8,7 @@ import io.synap.protocol.Slots;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Visits the keys of all shards for one access. Confined to the thread of that access. */
+/** Visits the keys of all shards for one accessor. Confined to the thread of that accessor. */
 final class KeyScan {
     /** In the cursor within a shard: its keys are done, and the rest is the number of the next room. */
     private static final long ROOMS = 1L << 43;

@@ -53,7 +53,7 @@ public final class KeyWatch implements KeyChanges.Observer, AutoCloseable {
     }
 
     /**
-     * Watches a name in the database of the access.
+     * Watches a name in the database of the accessor.
      *
      * @throws SynapException OVERLOADED if the watches use too much memory, or as {@link Access#open}
      */
@@ -100,7 +100,7 @@ public final class KeyWatch implements KeyChanges.Observer, AutoCloseable {
         return broken;
     }
 
-    /** Whether one of the names has changed. The access must hold {@link #shards} in a unit. */
+    /** Whether one of the names has changed. The accessor must hold {@link #shards} in a transaction. */
     public boolean isBroken(Access access) {
         int selected = access.database();
         for (var each : states.entrySet()) {

@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Who leads the cluster of this node, and how its members pass on requests to the leader. Thread-safe. */
+/** Tracks the cluster's leader, and the addresses and tokens for request forwarding. Thread-safe. */
 public final class Leadership {
     /**
      * A member of the cluster.
@@ -71,12 +71,12 @@ public final class Leadership {
         return self;
     }
 
-    /** What this node tells the other members, so that it can recognize their requests. */
+    /** The token with which other members authenticate their requests to this node. */
     public String pass() {
         return pass;
     }
 
-    /** Whether a request with this pass comes from a member. */
+    /** Whether a request with this token comes from a member. */
     public boolean isPass(@Nullable String sent) {
         return sent != null
                 && MessageDigest.isEqual(sent.getBytes(StandardCharsets.UTF_8), pass.getBytes(StandardCharsets.UTF_8));
@@ -108,12 +108,12 @@ public final class Leadership {
         return missed;
     }
 
-    /** Sets how to find out whether this node hears a leader. */
+    /** Sets how to find out whether this node has contact with a leader. */
     public void heardBy(BooleanSupplier check) {
         hears = check;
     }
 
-    /** Whether this node hears a leader, so that its own data is at most some seconds old. */
+    /** Whether this node has contact with a leader, so that its own data is at most some seconds old. */
     public boolean isHeard() {
         return hears.getAsBoolean();
     }

@@ -6,8 +6,8 @@ import io.synap.replication.log.Journal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log positions that an access has written, and the one that its results must wait for. Confined to the thread of
- * that access.
+ * The log positions that an accessor has written, and the one that its results must wait for. Confined to the thread of
+ * that accessor.
  */
 final class LogProgress {
     private final Node node;
@@ -58,8 +58,8 @@ final class LogProgress {
     }
 
     /**
-     * The results depend on one entry of a shard, or on its absence (0). One that a cluster has agreed on needs no wait. That is also
-     * true while the arrival of the shard is not agreed on yet, because the group that it leaves never changes it again.
+     * The results depend on one entry of a shard, or on its absence (0). A committed entry needs no wait. That is also
+     * true while the shard's migration is not committed yet, because the source group never changes it again.
      */
     void observe(int shard, long entry) {
         if (gated && (entry == 0 || !isAgreed(shard, Entry.version(entry)))) {

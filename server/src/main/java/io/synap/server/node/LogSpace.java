@@ -7,11 +7,11 @@ import io.synap.server.limit.Limit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The space that one access uses in the log. Confined to the thread of that access.
+ * The space that one accessor uses in the log. Confined to the thread of that accessor.
  *
  * <p>Commands check the space before they write. In addition, the log reserves space for one large operation and some
- * small ones, such as evictions. An access that appends more must check again; if there is no space, the operation
- * is refused and nothing has changed.
+ * small ones, such as evictions. An accessor that appends more must check again; if there is no space, the operation is
+ * refused and nothing has changed.
  */
 final class LogSpace {
     /** The maximum space of a record per operation, in addition to the operations. */

@@ -4,7 +4,7 @@ import io.synap.replication.log.Journal;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Wakes the log's writer after an access has appended operations. Confined to the thread of that access. */
+/** Wakes the log's writer after an accessor has appended operations. Confined to the thread of that accessor. */
 final class LogWaker {
     private final @Nullable Journal log;
     private final boolean gated;

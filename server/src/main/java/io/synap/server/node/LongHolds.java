@@ -5,7 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The shards that the one long script holds, and what waits for its end. Thread-safe. In a set of shards, bit i is shard i. */
+/**
+ * The shard locks of the one long-running script, and their waiters. Thread-safe. In a set of shards, bit i is shard i.
+ */
 public final class LongHolds {
     private static final long BUSY_MILLIS_DEFAULT = 5000;
 
@@ -17,7 +19,7 @@ public final class LongHolds {
     /** Written under the lock of this. */
     private volatile long shards;
 
-    /** Whether a unit is paused, which need not hold a shard. Written under the lock of this. */
+    /** Whether a transaction is paused, which need not hold a shard. Written under the lock of this. */
     private volatile boolean isPaused;
 
     private volatile long pausedSinceNanos;
@@ -42,7 +44,7 @@ public final class LongHolds {
         }
     }
 
-    /** @throws ShardBusyException if a unit is paused */
+    /** @throws ShardBusyException if a transaction is paused */
     void ensureNonePaused() {
         if (isPaused) {
             throw busy();

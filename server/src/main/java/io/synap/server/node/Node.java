@@ -129,7 +129,10 @@ public final class Node {
         return new Access(this, new Admission(this, new Eviction(this, own, evictedKeys)));
     }
 
-    /** An access that only reads figures. It does not wait for a script that holds a shard, and can see what that has done so far. */
+    /**
+     * An accessor that only reads metrics. It does not wait for a script that holds a shard, and can see what that has
+     * done so far.
+     */
     public Access newAccessForMetrics() {
         Access access = newAccess();
         access.visits = true;
@@ -234,7 +237,7 @@ public final class Node {
         return role.primary();
     }
 
-    /** Sets the address that refused clients are told, see {@link #primary}. */
+    /** Sets the address that refused clients are redirected to, see {@link #primary}. */
     public void follows(@Nullable String clientAddress) {
         role.follow(clientAddress);
     }
@@ -244,7 +247,7 @@ public final class Node {
         return leadership;
     }
 
-    /** Which groups of the cluster serve which shards. */
+    /** Which shard groups serve which shards. */
     public Groups groups() {
         return groups;
     }
@@ -386,7 +389,10 @@ public final class Node {
         return log == null ? Long.MAX_VALUE : log.synced();
     }
 
-    /** The operations after which a client can continue: those that were executed, in a cluster those that were agreed on. */
+    /**
+     * The operations after which a client can continue: those that were executed, in a cluster those that were
+     * committed.
+     */
     public SequenceVector sequences() {
         SequenceVector agreed = log == null ? null : log.sequences();
         if (agreed != null) {

@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Small data of the server itself, such as users and API keys: values with a name, as durable as the data of clients, and out
- * of their reach. Thread-safe, and quick enough for an event loop, except {@link #all}.
+ * Stores system records, such as users and API keys: values with a name, as durable as the data of clients, and out of
+ * their reach. Thread-safe, and quick enough for an event loop, except {@link #all}.
  *
  * <p>Writes are executed on a thread of their own, in order. Values can be secret, so they are never logged.
  */

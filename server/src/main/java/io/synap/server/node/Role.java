@@ -1,6 +1,6 @@
 package io.synap.server.node;
 
-/** What a node does with the data of its cluster. */
+/** A node's replication role. */
 public enum Role {
     /** Executes reads and writes. */
     PRIMARY,

@@ -29,7 +29,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Treats rooms as keys for a client of the Redis protocol. Confined to the thread of its access.
+ * Treats rooms as keys for a client of the Redis protocol. Confined to the thread of its accessor.
  *
  * <p>These rules are applied before an operation is executed, and what follows from them is logged as further operations. So the engine
  * keeps keys and rooms apart, and replay does not depend on the rules. If a key and a room have one name, the room is left alone.
@@ -249,7 +249,8 @@ public final class RoomKeys {
     }
 
     /**
-     * Removes rooms of locked shards within a unit, and the exclusive groups that read them. It checks no rights.
+     * Removes rooms of locked shards within a transaction, and the exclusive groups that read them. It checks no
+     * rights.
      *
      * @param event null for the usual one
      */
@@ -278,7 +279,7 @@ public final class RoomKeys {
         exclusiveGroups(names).forEach(group -> batch.add(new TopicOperation.DeleteGroup(group)));
     }
 
-    /** The exclusive groups that read one of these rooms of database 0. Their shards join the unit. */
+    /** The exclusive groups that read one of these rooms of database 0. Their shards join the transaction. */
     public List<Bytes> exclusiveGroups(Set<Bytes> rooms) {
         List<Bytes> groups = new ArrayList<>();
         long shards = rooms.isEmpty() ? 0 : withExclusiveGroups(0);

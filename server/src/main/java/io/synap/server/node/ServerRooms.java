@@ -20,7 +20,10 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The rooms that are no keys: the audit log, the rooms of log analysis, and partitions of topics. All are in database 0. Thread-safe. */
+/**
+ * The internal rooms, which are not keys: the audit log, the rooms of log analysis, and partitions of topics. All are
+ * in database 0. Thread-safe.
+ */
 public final class ServerRooms {
     private static final byte[] LOGS = ProjectRooms.PREFIX.getBytes(StandardCharsets.UTF_8);
     private static final byte[] AUDIT = Rights.AUDIT_PREFIX.getBytes(StandardCharsets.UTF_8);

@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes a request as one unit, and within a session only once: its reply is logged in the same record as its changes. This suits
- * requests whose operations depend on what they read. Confined to the thread of its access.
+ * Executes a request as one transaction, and within a session only once: its reply is logged in the same record as its
+ * changes. This suits requests whose operations depend on what they read. Confined to the thread of its accessor.
  */
 public final class SessionReplies {
     /** The space that the log needs for a reply. */

@@ -12,7 +12,7 @@ import io.synap.protocol.operation.SessionPrefix;
 import io.synap.server.limit.Limit;
 import org.jspecify.annotations.Nullable;
 
-/** Adds the session's data to the operations of an access. Confined to the thread of that access. */
+/** Stamps an accessor's operations with their session, for deduplication. Confined to the thread of that accessor. */
 final class SessionWrites {
     private static final int KEPT_BYTES_MAX = 1024 * 1024;
 

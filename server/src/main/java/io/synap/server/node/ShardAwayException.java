@@ -5,7 +5,10 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.stream.Stream;
 
-/** A command needs a shard that another group of the cluster serves, or that is on its way there. Its text is for the Redis protocol. */
+/**
+ * A command needs a shard that another shard group serves, or that is migrating there. Its text is for the Redis
+ * protocol.
+ */
 public final class ShardAwayException extends SynapException {
 
     private final int shard;

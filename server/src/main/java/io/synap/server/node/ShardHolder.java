@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The units of an {@link Access}: several reads and writes that others see as one. Confined to the thread that uses it. */
+/**
+ * The shard transactions of an {@link Access}: isolated reads and writes, without rollback. Confined to the thread that
+ * uses it.
+ */
 public abstract sealed class ShardHolder extends ShardReader permits Access {
     final @Nullable Journal log;
     final LogSpace space;
@@ -22,20 +25,24 @@ public abstract sealed class ShardHolder extends ShardReader permits Access {
     }
 
     /**
-     * Begins a unit: locks a set of shards, in which bit i is shard i. {@link #commit} must follow in a finally block. Until then
-     * all reads and writes work as usual, the time stands still, and what is applied is collected for one record of the log. Nothing
-     * is ever undone, so a command must check everything before its first write. Units nest.
+     * Begins a transaction: locks a set of shards, in which bit i is shard i. {@link #commit} must follow in a finally
+     * block. Until then all reads and writes work as usual, the time stands still, and what is applied is collected for
+     * one record of the log. Nothing is ever undone, so a command must check everything before its first write.
+     * Transactions nest.
      *
-     * <p>A unit takes other shards when it uses them, but that can fail with {@link ShardBusyException}. Only the first write is refused
-     * for lack of memory, and keys are evicted after the unit.
+     * <p>A transaction takes other shards when it uses them, but that can fail with {@link ShardBusyException}. Only
+     * the first write is refused for lack of memory, and keys are evicted after the transaction.
      *
-     * @throws SynapException as {@link #ensureServed}, or {@link ShardBusyException}; then no unit has started
+     * @throws SynapException as {@link #ensureServed}, or {@link ShardBusyException}; then no transaction has started
      */
     public void begin(long shards) {
         begin(shards, false);
     }
 
-    /** @param expands whether it can take any further shard; one such unit runs at a time, and none begins while one is paused */
+    /**
+     * @param expands whether it can take any further shard; one such transaction runs at a time, and none begins while
+     *     one is paused
+     */
     public void begin(long shards, boolean expands) {
         ensureServed(shards);
         enter(shards, expands);
@@ -60,7 +67,7 @@ public abstract sealed class ShardHolder extends ShardReader permits Access {
         unit.depth++;
     }
 
-    /** Ends a unit. The outermost one appends its record and releases the locks. */
+    /** Ends a transaction. The outermost one appends its record and releases the locks. */
     public void commit() {
         if (--unit.depth > 0) {
             return;
@@ -86,22 +93,25 @@ public abstract sealed class ShardHolder extends ShardReader permits Access {
         }
     }
 
-    /** Runs an action after the unit, with the log position that must be synced before a client may learn of the unit; 0 for none. */
+    /**
+     * Runs an action after the transaction, with the log position that must be synced before a client may learn of the
+     * transaction; 0 for none.
+     */
     public void afterCommit(LongConsumer action) {
         unit.actions.add(action);
     }
 
-    /** The number of operations that the unit has applied. */
+    /** The number of operations that the transaction has applied. */
     public int unitOperations() {
         return unit.record.count();
     }
 
-    /** Whether the unit has changed something. */
+    /** Whether the transaction has changed something. */
     public boolean hasUnitWritten() {
         return unit.written != 0;
     }
 
-    /** @throws SynapException LIMIT_REACHED if the unit has written so much that no further command may write */
+    /** @throws SynapException LIMIT_REACHED if the transaction has written so much that no further command may write */
     public void ensureUnitRoom() {
         unit.ensureRoom(transactionLimit());
     }
@@ -111,8 +121,9 @@ public abstract sealed class ShardHolder extends ShardReader permits Access {
     }
 
     /**
-     * Takes an expanding unit from this access, between two of its commands. Its shards are held for long from then on: commands that need
-     * them get {@link ShardBusyException}. The access of any thread can {@link #resume} it, and one has to commit it.
+     * Takes an expanding transaction from this accessor, between two of its commands. Its shards are held for long from
+     * then on: commands that need them get {@link ShardBusyException}. The accessor of any thread can {@link #resume}
+     * it, and one has to commit it.
      */
     public Unit pause() {
         Unit paused = unit;
@@ -123,7 +134,9 @@ public abstract sealed class ShardHolder extends ShardReader permits Access {
         return paused;
     }
 
-    /** Continues a paused unit, at the time at which it has started. This access must not be in a unit. */
+    /**
+     * Continues a paused transaction, at the time at which it has started. This accessor must not be in a transaction.
+     */
     public void resume(Unit paused) {
         spare = unit;
         use(paused);

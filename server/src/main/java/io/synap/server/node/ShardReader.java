@@ -76,7 +76,7 @@ public abstract sealed class ShardReader permits ShardHolder {
         return database;
     }
 
-    /** Changes the database, also within a unit. A shard that was obtained earlier must be obtained again. */
+    /** Changes the database, also within a transaction. A shard that was obtained earlier must be obtained again. */
     public void select(int number) {
         database = number;
     }
@@ -159,7 +159,7 @@ public abstract sealed class ShardReader permits ShardHolder {
     }
 
     /**
-     * Locks a shard of the node; {@link Shard#unlock} must follow. A unit keeps the shard until its end.
+     * Locks a shard of the node; {@link Shard#unlock} must follow. A transaction keeps the shard until its end.
      *
      * @throws ShardBusyException if a script holds it
      */
@@ -180,7 +180,7 @@ public abstract sealed class ShardReader permits ShardHolder {
         return unit.depth != 0;
     }
 
-    /** Passes on the recorded notifications, unless a unit does so at its end. */
+    /** Enqueues the recorded notifications, unless a transaction does so at its end. */
     final void commitNotices(int shard) {
         if (unit.depth == 0) {
             notices.commit(progress.seen(shard));
@@ -346,7 +346,7 @@ public abstract sealed class ShardReader permits ShardHolder {
         return entry != 0 ? Entry.type(entry) == type : rooms().find(shard, key, keyLength) == null;
     }
 
-    /** Whether a shard that this access has locked has a key, or a room that counts as one. */
+    /** Whether a shard that this accessor has locked has a key, or a room that counts as one. */
     public boolean existsLocked(long key, int keyLength) {
         return findLocked(key, keyLength) != 0
                 || rooms().find(shard(Slots.shardOf(key, keyLength)), key, keyLength) != null;
@@ -376,7 +376,7 @@ public abstract sealed class ShardReader permits ShardHolder {
         }
     }
 
-    /** A shard by its index, to be read while this access has locked it. */
+    /** A shard by its index, to be read while this accessor has locked it. */
     public Shard shard(int index) {
         Shard shard = node.shard(index);
         if ((unit.locks.held() & 1L << index) != 0) {
@@ -385,7 +385,7 @@ public abstract sealed class ShardReader permits ShardHolder {
         return shard;
     }
 
-    /** Finds an entry in a shard that this access has locked; 0 if it is absent. */
+    /** Finds an entry in a shard that this accessor has locked; 0 if it is absent. */
     public long findLocked(long key, int keyLength) {
         return shard(Slots.shardOf(key, keyLength)).find(key, keyLength, now);
     }
@@ -432,7 +432,7 @@ public abstract sealed class ShardReader permits ShardHolder {
         return notices.wantsMisses();
     }
 
-    /** Reports that a key was read and does not exist. The key's shard must be locked by this access. */
+    /** Reports that a key was read and does not exist. The key's shard must be locked by this accessor. */
     public void missed(long key, int keyLength) {
         if (tellsMisses()) {
             int index = Slots.shardOf(key, keyLength);
@@ -456,7 +456,7 @@ public abstract sealed class ShardReader permits ShardHolder {
         return node.engine().sharedGroupCount();
     }
 
-    /** Which groups of the cluster serve which shards. */
+    /** Which shard groups serve which shards. */
     public Groups groups() {
         return node.groups();
     }

@@ -5,7 +5,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
 
-/** Tells subscriptions when a shard stops being served here. Thread-safe. */
+/** Notifies subscriptions when a shard stops being served here. Thread-safe. */
 public final class ShardWatches {
 
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();

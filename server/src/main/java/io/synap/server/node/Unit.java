@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * The locks and the record of what an access executes between {@link ShardHolder#begin} and {@link ShardHolder#commit}. Confined to one thread
- * at a time; reused.
+ * The locks and the log record of the operations between {@link ShardHolder#begin} and {@link ShardHolder#commit}.
+ * Confined to one thread at a time; reused.
  */
 public final class Unit {
     /** The overhead of an operation in the {@link TransactionLimit}, in addition to its size in the log. */

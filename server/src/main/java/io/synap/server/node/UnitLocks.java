@@ -3,7 +3,7 @@ package io.synap.server.node;
 import io.synap.engine.ShardLock;
 
 /**
- * The locks that a unit holds. Confined to one thread at a time. In a set of shards, bit i is shard i.
+ * The locks that a transaction holds. Confined to one thread at a time. In a set of shards, bit i is shard i.
  *
  * <p>There is no deadlock, because only the one holder of the node's token waits for locks out of order. All others release what they
  * have when they meet that holder, and nobody waits for a long holder while holding anything.

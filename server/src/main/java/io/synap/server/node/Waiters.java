@@ -20,7 +20,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients that wait for a message in a queue, a new event in a room or an element of a key, in order of arrival. Thread-safe.
+ * Blocked clients that wait for a message in a queue, a new event in a room or an element of a key, in order of
+ * arrival. Thread-safe.
  *
  * <p>On an event loop: make an attempt; if there is nothing, {@link #add} it and call {@link Waiter#tryNow}, because a
  * message may have arrived in between. From then on the attempt runs on that loop each time something is ready,
@@ -32,8 +33,9 @@ import org.jspecify.annotations.Nullable;
  * message before the woken waiter, which then keeps its place. A waiter that has its maximum number of messages is
  * skipped.
  *
- * <p>Keys are served strictly in order: only the first waiter of a line is woken and may take from the key, and it wakes the next
- * one when it leaves. Clients that do not wait can let the line go first, see {@link #afterServing}.
+ * <p>Keys are served strictly in order: only the first waiter of a wait queue is woken and may take from the key, and
+ * it wakes the next one when it leaves. Clients that do not wait can let the wait queue go first, see
+ * {@link #afterServing}.
  */
 public final class Waiters {
     /** The approximate memory of waiting for a name, in addition to the name. */
@@ -59,7 +61,7 @@ public final class Waiters {
         }
     }
 
-    /** A waiter in the line of one name. Its links are guarded by the name's entry in the map. */
+    /** A waiter in the wait queue of one name. Its links are guarded by the name's entry in the map. */
     private static final class Place {
         final Name name;
         final Waiter waiter;
@@ -300,7 +302,7 @@ public final class Waiters {
         private boolean woken;
 
         private boolean over;
-        /** Whether the last attempt has found its shard held by a script. The others in its line would too. */
+        /** Whether the last attempt has found its shard held by a script. The others in its wait queue would too. */
         private volatile boolean isPostponed;
 
         private Waiter(Executor loop, BooleanSupplier attempt, long bytes) {

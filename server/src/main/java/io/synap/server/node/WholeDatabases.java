@@ -22,7 +22,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Counts, empties and exchanges databases with their keys and rooms, for a client of the Redis protocol. Confined to the thread of its access. */
+/**
+ * Counts, empties and exchanges databases with their keys and rooms, for a client of the Redis protocol. Confined to
+ * the thread of its accessor.
+ */
 public final class WholeDatabases {
     /** The usual size of the operation that removes a room, with a long name. */
     private static final int ROOM_BYTES = 128;

@@ -21,7 +21,7 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies operations and records events for subscribers of keys. Confined to the thread of its access; the caller has
+ * Applies operations and records events for subscribers of keys. Confined to the thread of its accessor; the caller has
  * locked the shards. It only applies operations while no notification is enabled.
  *
  * <p>Events, their names and their order are those of Redis 7.0. An operation on many events of a room is one event.

@@ -1,6 +1,6 @@
 /**
- * The present members of rooms, which are kept only in memory. Reading order: {@code Presence}, {@code PresenceChange},
- * {@code PresenceWatcher}.
+ * The present members of rooms, which are kept only in memory. Reading order: {@code PresenceService},
+ * {@code PresenceChange}, {@code PresenceChangeListener}.
  */
 @NullMarked
 package io.synap.server.presence;

@@ -8,7 +8,7 @@ public enum DropReason {
     LOOP_BACKLOG,
     /** The subscriber's buffer was full and its policy is to drop the oldest messages. */
     SUBSCRIBER_BUFFER,
-    /** Another group of the cluster did not answer, or too many messages waited for it. */
+    /** Another shard group did not answer, or too many messages waited for it. */
     OTHER_GROUP;
 
     private final String label = name().toLowerCase(Locale.ROOT);

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A message on its way to the other groups of the cluster, with the queue groups that have got it. Thread-safe. */
+/** A message that is forwarded to the other shard groups, with the queue groups that have got it. Thread-safe. */
 final class Forwarded {
     private final Message message;
     private final boolean sharded;

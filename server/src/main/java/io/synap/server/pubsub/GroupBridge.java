@@ -18,7 +18,7 @@ import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Carries published messages between the groups of a cluster. Thread-safe.
+ * Forwards published messages between the shard groups. Thread-safe.
  *
  * <p>The publisher's node sends each message to the leaders of all other groups. A queue group can have members in several of them, so
  * a leader that has matching queue groups first answers which messages these want. The sender grants each message to a queue group

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The messages that wait for one other group of the cluster, and the thread that sends them in order. Thread-safe. */
+/** The messages that wait for one other shard group, and the thread that sends them in order. Thread-safe. */
 final class GroupOutbox {
     /** Above it, messages are dropped. */
     static final long BYTES_MAX = 32L << 20;

@@ -5,8 +5,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscriptions to patterns of levels, as a tree. The cost of a search depends on the levels of the channel and not on
- * the number of patterns. Changed under the lock of {@link SubscriptionIndex}; searched by any thread.
+ * A trie of the subscriptions to wildcard patterns. The cost of a search depends on the levels of the channel and not
+ * on the number of patterns. Changed under the lock of {@link SubscriptionIndex}; searched by any thread.
  */
 final class LevelTrie {
     private static final String ONE = "*";

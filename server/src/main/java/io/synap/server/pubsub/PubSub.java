@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publish and subscribe on one node. Thread-safe; transports use the {@link PubSubLoop} of their event loop.
+ * The pub/sub service of one node. Thread-safe; transports use the {@link PubSubLoop} of their event loop.
  *
  * <p>Messages are not stored. A subscription that exists at the time of publication receives a message at most once. If a
  * publisher received its reply before another message was published, subscribers receive the two messages in this order.
@@ -235,13 +235,13 @@ public final class PubSub {
         bridge = ofCluster;
     }
 
-    /** Whether a message can have receivers in other groups of the cluster. */
+    /** Whether a message can have receivers in other shard groups. */
     boolean hasOtherGroups() {
         GroupBridge others = bridge;
         return others != null && others.hasOthers();
     }
 
-    /** Sends a client's message to the other groups of the cluster. Notifications stay in their group. */
+    /** Sends a client's message to the other shard groups. Notifications stay in their group. */
     void forward(Delivery delivery) {
         GroupBridge others = bridge;
         if (others != null && others.hasOthers() && !delivery.message().isOfServer()) {
@@ -313,7 +313,7 @@ public final class PubSub {
                 false, subscribers -> visitor.accept(subscribers.pattern().text(), subscribers.count()));
     }
 
-    // Figures
+    // Metrics
 
     /** Counts a subscriber that was disconnected or starts to lose messages. */
     public void slowConsumer() {

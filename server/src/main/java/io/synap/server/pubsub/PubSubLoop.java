@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of publish and subscribe on one event loop. Confined to that loop, except where stated.
+ * Dispatches pub/sub messages on one event loop. Confined to that loop, except where stated.
  *
  * <p>A message is in the queue of every other receiving loop before its publisher gets the reply, and a loop delivers the
  * messages in its queue before it publishes its own. So a subscriber receives messages in the order in which their

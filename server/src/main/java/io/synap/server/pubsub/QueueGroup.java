@@ -26,7 +26,7 @@ final class QueueGroup {
         return name;
     }
 
-    /** The same in all groups of a cluster. */
+    /** The same in all shard groups. */
     String key() {
         return pattern.kind() + " " + pattern.length() + " " + pattern.latin1() + name;
     }

@@ -12,8 +12,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Subscribers without a connection. Clients of the published Synap protocol can register by HTTP and never read. They count
- * as subscribers and receive no messages. Thread-safe.
+ * Subscribers without a connection. Clients of the hivellm/synap-compatible API can register by HTTP and never read.
+ * They count as subscribers and receive no messages. Thread-safe.
  *
  * <p>Such a client does not tell when it leaves. So their number is limited, and a new one replaces the one that registered
  * least recently.

@@ -1,8 +1,8 @@
 /**
  * Publish and subscribe for all transports. Messages are not stored.
  *
- * <p>Reading order: {@code Pattern}; {@code SubscriptionIndex}, which finds subscriptions; {@code Route}, the receivers of
- * one channel; {@code PubSubLoop}, delivery on one event loop; {@code PubSub}, the node.
+ * <p>Reading order: {@code ChannelPattern}; {@code SubscriptionIndex}, which finds subscriptions; {@code ChannelRoute},
+ * the receivers of one channel; {@code PubSubDispatcher}, delivery on one event loop; {@code PubSubService}, the node.
  */
 @NullMarked
 package io.synap.server.pubsub;

@@ -31,7 +31,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands on queues for all transports. Confined to the thread of its access. Arguments must stay valid during the
+ * The queue service for all transports. Confined to the thread of its accessor. Arguments must stay valid during the
  * call; an outcome is valid until the next call.
  *
  * <p>A SynapException such as INVALID_ARGUMENT, MESSAGE_TOO_LARGE or OUT_OF_MEMORY means that nothing was changed. An outcome
@@ -196,7 +196,7 @@ public final class QueueCommands {
     /**
      * Admits the consumer of a request that leases messages. Subscriptions are admitted when they start.
      *
-     * @throws SynapException LIMIT_REACHED if the consumer is unknown and the heap has no room for it
+     * @throws SynapException LIMIT_REACHED if the consumer is unknown and the heap has no capacity for it
      */
     public void admit(NativeRange queue, NativeRange consumer, boolean noAck) {
         if (!noAck && HeapLimit.isReached()) {

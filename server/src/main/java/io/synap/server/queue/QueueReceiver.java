@@ -7,7 +7,7 @@ import io.synap.protocol.memory.NativeRange;
 
 /**
  * Receives messages and limits the size of a reply, whatever number the client asks for. Confined to the thread of its
- * access.
+ * accessor.
  *
  * <p>The size of the next messages is unknown before their delivery, so this class receives them in steps. A reply can have
  * fewer messages than the queue.

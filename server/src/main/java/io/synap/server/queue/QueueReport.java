@@ -170,7 +170,7 @@ public final class QueueReport {
         return state;
     }
 
-    /** The published Synap protocol names delivered messages {@code consumed}. */
+    /** The hivellm/synap-compatible API names delivered messages {@code consumed}. */
     private static String nameOf(QueueCounter counter) {
         return counter == QueueCounter.DELIVERED ? "consumed" : counter.name().toLowerCase(Locale.ROOT);
     }

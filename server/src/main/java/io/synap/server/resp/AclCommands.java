@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
-/** ACL: users in the words of Redis, see {@link AclRules}. Confined to one event loop. */
+/** ACL: users in Redis' format, see {@link AclRules}. Confined to one event loop. */
 final class AclCommands {
     private static final String DEFAULT_USER = "default";
     private static final List<String> CATEGORIES = List.of("all", "read", "write", "admin", "dangerous");

@@ -15,7 +15,10 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Executes the commands of transactions and scripts, within a unit that the caller has started. Confined to one event loop. */
+/**
+ * Executes the commands of MULTI and scripts, within a shard transaction that the caller has started. Confined to one
+ * event loop.
+ */
 final class AtomicCommands {
     private static final Logger LOG = LoggerFactory.getLogger(AtomicCommands.class);
 

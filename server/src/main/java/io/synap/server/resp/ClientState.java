@@ -8,7 +8,7 @@ import io.synap.server.security.Identity;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What is known about a client. Written by its connection's event loop; other threads may see earlier values. */
+/** The state of a RESP client. Written by its connection's event loop; other threads may see earlier values. */
 final class ClientState implements AccessControl.Client {
     private final long id;
     private String address;
@@ -182,7 +182,7 @@ final class ClientState implements AccessControl.Client {
         return database;
     }
 
-    /** Lets an access work for this client: in its database, and with the rooms that are keys for it. */
+    /** Lets an accessor work for this client: in its database, and with the rooms that are keys for it. */
     void use(Access access) {
         access.select(database);
         access.rooms().actFor(identity().rights());
@@ -240,7 +240,7 @@ final class ClientState implements AccessControl.Client {
         login = List.of(user, password);
     }
 
-    /** A member of a cluster passes on the connection of a client with this address. */
+    /** A member of a cluster forwards the connection of a client with this address. */
     void passedOn(String ofClient) {
         passedOn = true;
         address = ofClient;
@@ -304,7 +304,7 @@ final class ClientState implements AccessControl.Client {
         return passedOn;
     }
 
-    /** Whether it has state that would be lost if its connection were passed on. */
+    /** Whether it has state that would be lost if its connection were forwarded. */
     boolean isBoundHere() {
         return transaction != null || watch != null || tracking != null;
     }

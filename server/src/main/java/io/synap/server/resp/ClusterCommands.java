@@ -23,8 +23,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The cluster in the words of Redis, for clients that find the right server by themselves: the leader of a group has its slots,
- * and the other members are its replicas. Confined to one event loop.
+ * The cluster in Redis' format, for clients that find the right server by themselves: the leader of a group has its
+ * slots, and the other members are its replicas. Confined to one event loop.
  */
 final class ClusterCommands {
     private static final String DISABLED = "This instance has cluster support disabled";
@@ -109,7 +109,7 @@ final class ClusterCommands {
     }
 
     /**
-     * A group of nodes.
+     * A shard group.
      *
      * @param members its leader first; none if that is not known
      * @param ranges the first and the last slot of each

@@ -9,7 +9,7 @@ import io.synap.server.node.RequestMemory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The size of one connection's buffers: an incomplete request, and replies that are being collected or that the client
+ * Accounts for one connection's buffers: an incomplete request, and replies that are being collected or that the client
  * has not read. Confined to the connection's event loop, except where noted.
  */
 final class ConnectionBuffers {
@@ -103,7 +103,10 @@ final class ConnectionBuffers {
         return bytes <= SPARED_BYTES || !isShort() || (channel.isActive() && requests.tryTake(client));
     }
 
-    /** Gives up the overdrafts that the connection does not use. The input after a suspended command does not count. */
+    /**
+     * Releases the overcommit permits that the connection does not use. The input after a suspended command does not
+     * count.
+     */
     void settle(long heldBytes, boolean isSuspended) {
         if (!isOverdrawn()) {
             return;

@@ -12,7 +12,7 @@ import io.synap.server.stream.DeliveryBatch;
 import io.synap.server.stream.GroupCommands;
 import org.jspecify.annotations.Nullable;
 
-/** What the commands on consumer groups share. Confined to one event loop. */
+/** The shared state of consumer group commands. Confined to one event loop. */
 final class GroupScope {
     private final GroupCommands commands;
     private final RoomReader reader;

@@ -17,10 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes on whole connections from a member of a cluster to its leader. Confined to one event loop.
+ * Forwards whole connections from a member of a cluster to its leader. Confined to one event loop.
  *
- * <p>A connection is passed on with the first command that the leader has to execute. The leader learns the client's address,
- * its credentials and the state of the connection first, see {@link ReplicationCommands}.
+ * <p>A connection is forwarded with the first command that the leader has to execute. The leader learns the client's
+ * address, its credentials and the state of the connection first, see {@link ReplicationCommands}.
  */
 final class LeaderTunnels {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderTunnels.class);
@@ -40,9 +40,10 @@ final class LeaderTunnels {
     }
 
     /**
-     * Passes on a connection whose next request waits. If there is no leader in time, the request is executed here, and fails.
+     * Forwards a connection whose next request waits. If there is no leader in time, the request is executed here, and
+     * fails.
      *
-     * @param onlyWaits whether its client is told the leader instead, once there is one
+     * @param onlyWaits whether its client is redirected to the leader instead, once there is one
      */
     void open(RespConnection connection, boolean onlyWaits) {
         LeaderRoute.Request request = new LeaderRoute.Request() {

@@ -44,7 +44,7 @@ final class LocalCaller implements Caller {
         this.arguments = arguments;
     }
 
-    /** Executes the first slice. Its errors are thrown, so that the request can be repeated or passed on. */
+    /** Executes the first slice. Its errors are thrown, so that the request can be repeated or forwarded. */
     CompletableFuture<byte[]> start() {
         try {
             slice();
@@ -84,7 +84,7 @@ final class LocalCaller implements Caller {
         }
     }
 
-    /** The named commands share the access. They use database 0, and no room is a key for them. */
+    /** The named commands share the accessor. They use database 0, and no room is a key for them. */
     private void leave() {
         access.select(0);
         access.rooms().actFor(Rights.NONE);

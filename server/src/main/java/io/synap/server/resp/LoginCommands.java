@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * AUTH, HELLO and RESET: who a client is, and which version of the protocol it uses. Confined to one event loop.
+ * AUTH, HELLO and RESET: authentication and protocol negotiation. Confined to one event loop.
  *
  * <p>A password is verified on another thread. The connection executes nothing else in the meantime.
  */

@@ -68,7 +68,7 @@ final class OpenConnections {
             boolean stuck = connection.isClosing() && silence > CLOSING_MILLIS_MAX;
             // Always called, so that it notices each change once.
             boolean changed = connection.client().who().hasChanged();
-            // A login needs no permission, and the leader checks the connections that are passed on to it.
+            // A login needs no permission, and the leader checks the connections that are forwarded to it.
             boolean exempt = connection.stops().has(ConnectionStops.LOGGING_IN | ConnectionStops.AWAITING_LEADER)
                     && !connection.client().isSubscriber();
             boolean refused = waits && changed && !exempt;

@@ -2,7 +2,10 @@ package io.synap.server.resp;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The right to grow while memory is short. One connection at a time has it, so that some connection always completes. Thread-safe. */
+/**
+ * The permit to grow buffers while memory is low. One connection at a time has it, so that some connection always
+ * completes. Thread-safe.
+ */
 final class Overdraft {
     private final AtomicLong holder = new AtomicLong();
 

@@ -140,7 +140,9 @@ final class PubSubCommands {
         call.reply().integer(receivers);
     }
 
-    /** A subscriber must not learn of a unit before its record is safe. Later messages keep their order. */
+    /**
+     * A subscriber must not learn of a shard transaction before its record is safe. Later messages keep their order.
+     */
     private void publishLater(Call call, boolean sharded) {
         RespLoop loop = call.loop();
         long bytes = MESSAGE_OVERHEAD_BYTES + call.arguments().bytesFrom(1);

@@ -19,8 +19,8 @@ import io.synap.server.stream.StreamCommands;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The commands of the published Synap protocol on rooms: SCREATE, SGETORCREATE, SREAD, and SPUBLISH with an event. Payloads
- * are stored as JSON text without a change. Confined to one event loop.
+ * The commands of the hivellm/synap-compatible API on rooms: SCREATE, SGETORCREATE, SREAD, and SPUBLISH with an event.
+ * Payloads are stored as JSON text without a change. Confined to one event loop.
  */
 final class PublishedRoomCommands {
     private static final int READ_EVENTS_DEFAULT = 100;

@@ -15,8 +15,8 @@ final class QueuePublishCommands {
     }
 
     /**
-     * QPUBLISH queue payload [option …], or [priority [retries]] as in the published Synap protocol. The reply is the message
-     * ID.
+     * QPUBLISH queue payload [option …], or [priority [retries]] as in the hivellm/synap-compatible API. The reply is
+     * the message ID.
      */
     private void publish(Call call) {
         boolean plain = call.count() == 3;

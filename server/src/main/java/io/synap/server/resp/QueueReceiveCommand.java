@@ -50,8 +50,8 @@ final class QueueReceiveCommand {
     }
 
     /**
-     * QCONSUME queue consumer, of the published Synap protocol. The reply is the receipt, payload, priority and retries of one
-     * message.
+     * QCONSUME queue consumer, of the hivellm/synap-compatible API. The reply is the receipt, payload, priority and
+     * retries of one message.
      */
     private static void consume(Call call) {
         QueueReceiver receiver = call.receiver();

@@ -43,7 +43,7 @@ final class QueueSettingsParser {
         }
     }
 
-    /** QCREATE name depth seconds, as in the published Synap protocol; 0 stands for the default. */
+    /** QCREATE name depth seconds, as in the hivellm/synap-compatible API; 0 stands for the default. */
     private void published(Call call, int from) {
         long depth = call.integer(from);
         long leaseSeconds = call.integer(from + 1);

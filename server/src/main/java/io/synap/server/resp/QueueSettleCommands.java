@@ -9,8 +9,8 @@ import io.synap.server.queue.Receipt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that end deliveries or extend their leases. Confined to one event loop. The reply to one receipt is 1 or an
- * error; the reply to several receipts is an array of those.
+ * Commands that ack, nack or reject deliveries, or extend their leases. Confined to one event loop. The reply to one
+ * receipt is 1 or an error; the reply to several receipts is an array of those.
  */
 final class QueueSettleCommands {
     private final Receipt receipt = new Receipt();
@@ -35,7 +35,7 @@ final class QueueSettleCommands {
 
     private void nack(Call call) {
         if (call.count() == 4 && call.is(3, "FALSE")) {
-            // In the published Synap protocol this argument tells whether the message returns to the queue.
+            // In the hivellm/synap-compatible API this argument tells whether the message returns to the queue.
             call.queues().beginReject(call.nameAt(1), null);
             settle(call, 2, 3);
             return;

@@ -21,14 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replication in the words of Redis. Confined to one event loop. Offsets are numbers of operations, which are the same on all
- * copies of the data.
+ * Replication in Redis' format. Confined to one event loop. Offsets are numbers of operations, which are the same on
+ * all copies of the data.
  */
 final class ReplicationCommands {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationCommands.class);
     private static final int PORT_MAX = 65_535;
 
-    /** The option of REPLCONF with which a member of the cluster passes on a connection. */
+    /** The option of REPLCONF with which a member of the cluster forwards a connection. */
     static final String PASSED_ON = "SYNAP-RELAY";
 
     private final Node node;
@@ -95,7 +95,7 @@ final class ReplicationCommands {
         call.reply().integer(replication.state().port());
     }
 
-    /** Another member passes on the connection of a client, and says what is known about it. */
+    /** Another member forwards the connection of a client, and says what is known about it. */
     private void passedOn(Call call) {
         Leadership leadership = node.leadership();
         if (leadership == null || !leadership.isPass(call.text(2))) {

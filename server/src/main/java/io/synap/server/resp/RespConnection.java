@@ -280,7 +280,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         loop.tunnels().open(this, onlyWaits);
     }
 
-    /** The connection is not passed on. */
+    /** The connection is not forwarded. */
     void staysHere(boolean withoutLeader) {
         leaderMissing = withoutLeader;
         stops.resumeAfter(ConnectionStops.AWAITING_LEADER);
@@ -293,7 +293,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         return missing;
     }
 
-    /** The client speaks with another server from here on, which gets the requests that wait. */
+    /** Tunnels the connection to another server, which gets the pending requests. */
     void continuesIn(Tunnel tunnel) {
         flush();
         ByteBuf waiting = input.take();

@@ -167,7 +167,7 @@ final class RespLoop {
         return slow;
     }
 
-    /** Passes on connections to the leader of the cluster. */
+    /** Forwards connections to the leader of the cluster. */
     LeaderTunnels tunnels() {
         return Objects.requireNonNull(tunnels);
     }

@@ -45,7 +45,7 @@ final class SameSlot {
         }
     }
 
-    /** The error in the words of Redis. */
+    /** The error in Redis' format. */
     static SynapException refusal() {
         return new SynapException(ErrorCode.CROSS_SLOT, "Keys in request don't hash to the same slot");
     }

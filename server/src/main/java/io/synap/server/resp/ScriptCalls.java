@@ -15,7 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Executes the commands of one script in its unit. Confined to one event loop, which reuses it. */
+/** Executes the commands of one script in its shard transaction. Confined to one event loop, which reuses it. */
 final class ScriptCalls implements Host {
 
     private static final String NOT_LOCAL = "ERR Script attempted to access a non local key in a cluster node";

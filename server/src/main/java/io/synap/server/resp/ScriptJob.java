@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A script that has yielded. It continues on its event loop in time slices, between which its unit is paused. Confined to that loop;
- * any thread may read its properties.
+ * A script that has yielded. It continues on its event loop in time slices, between which its shard transaction is
+ * paused. Confined to that loop; any thread may read its properties.
  */
 final class ScriptJob {
 
@@ -28,7 +28,7 @@ final class ScriptJob {
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final long beganNanos = System.nanoTime();
 
-    /** Suspends the command, and takes its unit. */
+    /** Suspends the command, and takes its shard transaction. */
     ScriptJob(Call call, Interpreter interpreter, String function) {
         this.loop = call.loop();
         this.access = call.access();
@@ -58,7 +58,7 @@ final class ScriptJob {
         return interpreter.control();
     }
 
-    /** Completes when the unit has ended, before the interpreter runs another script. */
+    /** Completes when the shard transaction has ended, before the interpreter runs another script. */
     CompletableFuture<Void> ended() {
         return ended;
     }
@@ -107,7 +107,7 @@ final class ScriptJob {
             } else {
                 access.commit();
             }
-            // Named commands can share the access.
+            // Named commands can share the accessor.
             access.select(0);
             access.rooms().actFor(Rights.NONE);
             access.endBatch();

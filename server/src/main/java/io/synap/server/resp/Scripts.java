@@ -17,7 +17,7 @@ final class Scripts {
     private final ScriptCache cache = new ScriptCache();
     private final Libraries libraries;
 
-    /** There is at most one, because no script starts while the unit of another is paused. */
+    /** There is at most one, because no script starts while the shard transaction of another is paused. */
     private @Nullable ScriptJob job;
 
     private boolean isStopped;

@@ -11,7 +11,9 @@ import io.synap.server.node.Node;
 import io.synap.server.node.ShardAwayException;
 import java.util.stream.IntStream;
 
-/** Checks that this group of the cluster serves the keys of a command, before any of them is used. Confined to one event loop. */
+/**
+ * Checks that this shard group serves the keys of a command, before any of them is used. Confined to one event loop.
+ */
 final class ShardRedirects {
 
     private final Groups groups;

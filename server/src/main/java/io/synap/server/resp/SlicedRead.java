@@ -71,7 +71,9 @@ final class SlicedRead {
         return this;
     }
 
-    /** Suspends the connection until the reply is sent; in a unit it replies at once. No shard may be open. */
+    /**
+     * Suspends the connection until the reply is sent; in a shard transaction it replies at once. No shard may be open.
+     */
     void start() {
         if (loop.access().isInUnit()) {
             readAtOnce();

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The subcommands of CLIENT for caches in clients. Stateless. */
+/** The subcommands of CLIENT for client-side caching. Stateless. */
 final class TrackingCommands {
     private static final int PREFIXES_MAX = 256;
     private static final int PREFIX_BYTES_MAX = 1024;

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Commands that are executed as one unit. Confined to one event loop; {@link #release} must be called. */
+/** The commands that MULTI queues and EXEC executes. Confined to one event loop; {@link #release} must be called. */
 final class Transaction {
     /** They wait for other threads, which would need the shards of the transaction. */
     private static final Set<String> REFUSED = Set.of("SAVE", "SHUTDOWN", "REPLICAOF", "SLAVEOF");

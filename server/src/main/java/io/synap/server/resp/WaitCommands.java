@@ -4,7 +4,9 @@ import io.synap.server.node.Node;
 import io.synap.server.node.ReplicaGate;
 import io.synap.server.node.Role;
 
-/** Commands that wait until the writes of their connection have copies or are on disk. Confined to one event loop. */
+/**
+ * Commands that wait until the writes of their connection are replicated or are on disk. Confined to one event loop.
+ */
 final class WaitCommands {
     private final Node node;
 

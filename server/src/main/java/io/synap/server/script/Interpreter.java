@@ -351,7 +351,7 @@ public final class Interpreter {
         }
     }
 
-    /** The state, with room for a further script. */
+    /** The state, with capacity for a further script. */
     private Parts open(Script next, ScriptLimits limits) {
         if (parts != null
                 && (compiled.size() >= COMPILED_MAX

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The libraries of functions, stored in the node's {@link Records}. Thread-safe.
+ * The function libraries, stored in the node's {@link Records}. Thread-safe.
  *
  * <p>All libraries are one value, in parts of the size of a record. A change writes the parts under the other of two names and then
  * replaces the head, so that it is atomic.

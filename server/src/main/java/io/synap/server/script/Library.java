@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A library of functions. Immutable; each character of a text is one byte. */
+/** A function library. Immutable; each character of a text is one byte. */
 public record Library(String name, Script script, List<Function> functions) {
     static final int FUNCTIONS_MAX = 1000;
 

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The code of a script or of a library of functions. Thread-safe. */
+/** The code of a script or of a function library. Thread-safe. */
 public final class Script {
     public static final int BYTES_MAX = 1024 * 1024;
 

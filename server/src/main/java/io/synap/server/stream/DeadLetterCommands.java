@@ -11,8 +11,8 @@ import io.synap.protocol.operation.OperationWriter;
 import io.synap.server.node.Access;
 
 /**
- * Redrives and purges the dead letters of a shared group. Confined to its access' thread. Outcomes are valid until the next
- * call. Commands fail as those of {@link GroupCommands}.
+ * Redrives and purges the dead letters of a shared group. Confined to its accessor's thread. Outcomes are valid until
+ * the next call. Commands fail as those of {@link GroupCommands}.
  */
 public final class DeadLetterCommands {
     /** Dead letters that one operation removes, which bounds how long it holds the lock. */

@@ -22,7 +22,8 @@ import java.util.function.LongConsumer;
 
 /**
  * Delivers a room's events to the consumers of a shared group, and acknowledges, returns, extends or claims deliveries.
- * Confined to its access' thread. Outcomes are valid until the next call. Commands fail as those of {@link GroupCommands}.
+ * Confined to its accessor's thread. Outcomes are valid until the next call. Commands fail as those of
+ * {@link GroupCommands}.
  *
  * <p>Sinks receive each delivery as {@link io.synap.engine.stream.Delivery}. A missing consumer is created.
  */
@@ -219,7 +220,7 @@ public final class DeliveryCommands {
         return access.write(writer.end(), settled);
     }
 
-    /** @throws SynapException LIMIT_REACHED if the consumer is missing and the heap has no room for it */
+    /** @throws SynapException LIMIT_REACHED if the consumer is missing and the heap has no capacity for it */
     void admit(NativeRange room, NativeRange group, NativeRange consumer) {
         if (!HeapLimit.isReached()) {
             return;

@@ -20,8 +20,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates, changes, deletes and shows shared consumer groups and their consumers. Confined to its access' thread. Outcomes
- * are valid until the next call.
+ * Creates, changes, deletes and shows shared consumer groups and their consumers. Confined to its accessor's thread.
+ * Outcomes are valid until the next call.
  *
  * <p>Every command may be rejected with ROOM_NOT_FOUND and GROUP_NOT_FOUND. A command that throws {@link SynapException} has
  * changed nothing.

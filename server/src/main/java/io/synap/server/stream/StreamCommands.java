@@ -23,8 +23,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands on rooms in typed form. Confined to its access' thread. Outcomes are valid until the next call. A command that
- * throws {@link SynapException} has changed nothing.
+ * The stream service: operations on rooms. Confined to its accessor's thread. Outcomes are valid until the next call. A
+ * command that throws {@link SynapException} has changed nothing.
  */
 public final class StreamCommands {
     /** Maximum number of events that one command appends, and of ids that it removes. */

@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The time of the state: the scale of all timestamps and deadlines in it. Thread-safe.
+ * The node's clock: the scale of all stored timestamps and deadlines. Thread-safe.
  *
  * <p>It starts with the wall clock, and then advances by elapsed time, including time while the machine sleeps. So a
  * change of the wall clock neither ends leases early nor delays them. Clients use the wall clock: times in requests
@@ -177,7 +177,7 @@ public final class NodeTime {
         return wallAheadMillis - shownAheadMillis;
     }
 
-    /** What the other members of the cluster are told. */
+    /** The time that is sent to the other members. */
     public synchronized ClusterTime told() {
         return new ClusterTime(now(), wallAheadMillis, shownAheadMillis, guessed);
     }

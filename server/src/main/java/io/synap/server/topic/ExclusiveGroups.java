@@ -18,8 +18,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands on exclusive groups in typed form. The members of a group divide the partitions of a topic or a room: each
- * partition has one owner, which commits offsets. Confined to its access' thread. See {@link TopicCommands} for errors.
+ * The service for exclusive consumer groups. The members of a group divide the partitions of a topic or a room: each
+ * partition has one owner, which commits offsets. Confined to its accessor's thread. See {@link TopicCommands} for
+ * errors.
  */
 public final class ExclusiveGroups {
     /** The memory of a group without its names and partitions. */

@@ -28,10 +28,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands on topics in typed form. Confined to its access' thread.
+ * The topic service for all transports. Confined to its accessor's thread.
  *
- * <p>A command that throws {@link SynapException} has changed nothing. The caller first checks that the log has room, see
- * {@link #bytesMax}.
+ * <p>A command that throws {@link SynapException} has changed nothing. The caller first checks that the log has
+ * capacity, see {@link #bytesMax}.
  */
 public final class TopicCommands {
     /** Maximum size of an operation without its names. */

@@ -21,7 +21,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds topics, groups and rooms in their shards. Confined to its access' thread.
+ * Finds topics, groups and rooms in their shards. Confined to its accessor's thread.
  *
  * <p>For methods that start with "locked" the caller has locked the shard. All others lock one shard at a time.
  */

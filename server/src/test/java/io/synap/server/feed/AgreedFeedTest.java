@@ -23,7 +23,7 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The feed of a leader, whose state is ahead of what the majority has agreed on. */
+/** The feed of a leader, whose state is ahead of the commit index. */
 final class AgreedFeedTest {
     private final Engine engine = new Engine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
     private final LateMajority.OfNode majority = new LateMajority.OfNode(engine);
@@ -52,7 +52,7 @@ final class AgreedFeedTest {
         access.endBatch();
     }
 
-    /** Reads the change of a key while the majority has not agreed on its next one, and ends that wait with an action. */
+    /** Reads the change of a key while its next one is uncommitted, and ends that wait with an action. */
     private CompletableFuture<ChangePage> readBeforeAgreement(Runnable action) {
         FeedPosition start = feed.now();
         increment();

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node tells of its changes. */
+/** The change feed of a node. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class ChangeFeedTest {
     @TempDir

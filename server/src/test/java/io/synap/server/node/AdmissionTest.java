@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** How much room an operation asks for, and what goes to make it. */
+/** How much memory an operation needs, and what is evicted for it. */
 final class AdmissionTest {
     private static final int VALUE_BYTES_MAX = 1 << 20;
     private static final int BIG = 500_000;
@@ -101,7 +101,7 @@ final class AdmissionTest {
         }
     }
 
-    /** A large value and a thousand small ones; there is room for so much more. */
+    /** A large value and a thousand small ones; there is capacity for so much more. */
     private void fill(EvictionPolicy policy, long free) {
         write(set("big", BIG));
         for (int i = 0; i < 1000; i++) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What the door does with requests of a session. */
+/** Deduplication of a session's requests. */
 final class SessionWritesTest {
     private static final SessionId SESSION = new SessionId(7, 7);
 
@@ -70,7 +70,7 @@ final class SessionWritesTest {
         }
     }
 
-    /** There is room for nothing more. */
+    /** There is capacity for nothing more. */
     private void fill() {
         budget.change(1, EvictionPolicy.NOEVICTION);
         access.tick();

@@ -1,4 +1,4 @@
-/** Tests of the node: its door, who waits at it. */
+/** Tests of the node: shard access and blocked clients. */
 @NullMarked
 package io.synap.server.node;
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** In a cluster no reply and no notification shows what the majority has not agreed on. */
+/** In a cluster no reply and no notification shows an uncommitted write. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class AgreedRepliesTest {
     private static final int RANDOM_COMMANDS = 1_000;
@@ -118,7 +118,7 @@ class AgreedRepliesTest {
         }
     }
 
-    /** Whether a key that was agreed on is read while the majority does not agree on a later command. */
+    /** Whether a committed key is read while a later command is uncommitted. */
     private static boolean isReadAtOnce(RespTestServer server, String command) {
         try (RawConnection writer = new RawConnection(server.port());
                 RawConnection reader = new RawConnection(server.port())) {

@@ -8,7 +8,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
-/** The disk, which can be told to take its time with writes and syncs. */
+/** A file store whose writes and fsyncs can be blocked. */
 final class HeldFiles {
     private final ReentrantReadWriteLock gate = new ReentrantReadWriteLock();
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The same commands to Synap and to Redis 7.0, and both tell the same of them, in the same order. */
+/** The same commands to Synap and to Redis 7.0, and both publish the same events, in the same order. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("ci")
 class KeyspaceNotificationsTest {
@@ -256,7 +256,7 @@ class KeyspaceNotificationsTest {
         }
     }
 
-    /** Changes a key so that this is certainly told. */
+    /** Changes a key so that this is certainly published. */
     private static void mark(RawConnection client, String marker, String flags) throws IOException {
         client.call("CONFIG", "SET", "notify-keyspace-events", "E$");
         client.call("SET", marker, "");
@@ -265,7 +265,7 @@ class KeyspaceNotificationsTest {
         client.call("CONFIG", "SET", "notify-keyspace-events", flags);
     }
 
-    /** What Redis told until that key was set. */
+    /** What Redis published until that key was set. */
     private static List<String> until(RawConnection listener, String marker) throws IOException {
         List<String> told = new ArrayList<>();
         while (true) {

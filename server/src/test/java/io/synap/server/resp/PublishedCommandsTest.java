@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The commands that SDKs of the published protocol send over RESP. */
+/** The commands that SDKs of the hivellm/synap-compatible API send over RESP. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class PublishedCommandsTest {
     @Test

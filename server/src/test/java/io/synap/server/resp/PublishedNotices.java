@@ -15,7 +15,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps what a node publishes about its keys: each message as channel, blank, payload. */
+/** Collects a node's keyspace notifications: each message as channel, blank, payload. */
 final class PublishedNotices implements NotificationPublisher.Publisher, AutoCloseable {
     private static final int WAIT_SECONDS = 20;
 

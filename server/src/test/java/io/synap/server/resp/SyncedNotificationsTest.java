@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where replies wait for the disk, so do notifications: nobody is told what a power cut could take back. */
+/** Where replies wait for fsync, so do notifications: none shows a write that a power failure could lose. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class SyncedNotificationsTest {
     @TempDir

@@ -14,7 +14,7 @@ import io.synap.server.command.CommandSpec;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** The named commands of collections, scripts and transactions. Confined to one event loop. */
+/** Registers the handlers for collections, scripts and transactions. Confined to one event loop. */
 public final class CollectionFamily {
     private static final List<String> COUNTED =
             List.of("hash", "list", "set", "sortedset", "geospatial", "bitmap", "hyperloglog");

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of the Redis protocol that a payload stands for. Confined to one event loop. Only values can be any text, so no field can
+ * Translates a JSON payload to RESP commands. Confined to one event loop. Only values can be any text, so no field can
  * become an option of the command.
  */
 final class RowArguments {

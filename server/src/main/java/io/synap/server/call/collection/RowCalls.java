@@ -231,7 +231,10 @@ public final class RowCalls {
         return spec.writes() && !access.isInUnit() ? loop.current().session() : null;
     }
 
-    /** Whether a command is executed outside the shards and by another thread, so that no unit can contain it. */
+    /**
+     * Whether a command is executed outside the shards and by another thread, so that no shard transaction can contain
+     * it.
+     */
     static boolean isApart(CommandSpec redis) {
         return redis.redisName().equals("FUNCTION");
     }
@@ -245,7 +248,7 @@ public final class RowCalls {
                         && !spec.keys().any());
     }
 
-    /** Executes the steps as one unit, and within a session only once. */
+    /** Executes the steps as one shard transaction, and within a session only once. */
     private byte[] atOnce(Job job) {
         long bytes = SessionReplies.LOG_BYTES;
         for (List<byte[]> step : job.steps()) {

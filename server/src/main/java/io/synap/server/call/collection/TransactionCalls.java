@@ -41,7 +41,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The commands {@code transaction.*}. A transaction calls the usual handlers of its commands within one unit. Confined to one event loop. */
+/**
+ * Handles the commands {@code transaction.*}. A transaction calls the usual handlers of its commands within one shard
+ * transaction. Confined to one event loop.
+ */
 final class TransactionCalls {
     private static final String CLIENT = "client_id";
     private static final int CLIENT_CHARS_MAX = 256;
@@ -252,7 +255,8 @@ final class TransactionCalls {
         boolean usesAll = planned.stream().anyMatch(each -> RowCalls.usesUnnamedKeys(each.effective()));
         call.out().verbatim(rows.sessions().once(loop.current().session(), "transaction", shards, usesAll, () -> {
             if (usesAll) {
-                // The enclosing unit keeps them. So the request waits for a long script before it has written.
+                // The enclosing shard transaction keeps them. So the request waits for a long script before it has
+                // written.
                 access.begin(access.groups().served());
                 access.commit();
             }

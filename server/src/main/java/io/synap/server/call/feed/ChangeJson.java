@@ -44,7 +44,7 @@ final class ChangeJson {
         detail(out, change.detail());
     }
 
-    /** Writes the members for the published Synap protocol: a message of a topic whose name contains the key. */
+    /** Writes the members for the hivellm/synap-compatible API: a message of a topic whose name contains the key. */
     void published(ValueOutput out, Change change) {
         out.name("message_id").text(change.shard() + "-" + change.sequence());
         out.name("topic").text(WATCH_TOPIC + NameText.of(change.name()));

@@ -18,7 +18,7 @@ import io.synap.server.value.ValueOutput;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The commands on the change feed. Confined to one event loop. */
+/** Registers the handlers for the change feed. Confined to one event loop. */
 public final class FeedFamily {
     private static final String CHANGES = "/api/v1/changes";
     private static final int LIMIT_DEFAULT = 100;

@@ -7,7 +7,7 @@ import io.synap.server.value.Fields;
 import io.synap.server.value.Parameters;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the deadline of a key from the arguments of a command. Stateless. */
+/** Parses a key's TTL or deadline from the arguments of a command. Stateless. */
 final class Deadlines {
     private static final String[] NAMES = {"ttl", "ttl_ms", "expire_at", "expire_at_ms", "at", "at_ms"};
 
@@ -58,7 +58,7 @@ final class Deadlines {
         return required(arguments);
     }
 
-    /** Reads {@code expiry: {type, value}} of the published Synap protocol, which replaces {@code ttl}. */
+    /** Reads {@code expiry: {type, value}} of the hivellm/synap-compatible API, which replaces {@code ttl}. */
     static long readExpiry(@Nullable JsonNode expiry, long now) {
         if (expiry == null || expiry.isNull()) {
             return 0;

@@ -10,7 +10,10 @@ import io.synap.server.value.ValueJson;
 import io.synap.server.value.ValueOutput;
 import java.util.List;
 
-/** The commands on keys and deadlines with the results of the envelope and the short routes. Confined to one event loop. */
+/**
+ * Handles the commands on keys and deadlines with the results of the envelope and the short routes. Confined to one
+ * event loop.
+ */
 final class KeyCalls {
     private final KvStore store;
     private final KvBatches batches;

@@ -13,7 +13,7 @@ import io.synap.server.value.Parameters;
 import io.synap.server.value.ValueJson;
 import io.synap.server.value.ValueOutput;
 
-/** The commands on all keys and on several keys with the results of REST. Confined to one event loop. */
+/** Handles the commands on all keys and on several keys with the results of REST. Confined to one event loop. */
 public final class KeyCollection {
 
     /** Maximum number of keys that one page visits, so that a page ends even if no key matches. */

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The cursor of a scan as text. Stateless.
  *
- * <p>Each group of a cluster has the keys of a shard in another order. So a cursor within a shard that has moved says how often, and
- * the shard begins again if it has moved since.
+ * <p>Each shard group has the keys of a shard in another order. So a cursor within a shard that has moved says how
+ * often, and the shard begins again if it has moved since.
  */
 final class KeyCursor {
     private KeyCursor() {}

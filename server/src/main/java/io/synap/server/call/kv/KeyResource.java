@@ -11,8 +11,8 @@ import io.synap.server.value.ValueOutput;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands on one key with the results of REST: an object, or KEY_NOT_FOUND if the key is absent. Confined to one event
- * loop.
+ * Handles the commands on one key with the results of REST: an object, or KEY_NOT_FOUND if the key is absent. Confined
+ * to one event loop.
  */
 public final class KeyResource {
     private final KvStore store;

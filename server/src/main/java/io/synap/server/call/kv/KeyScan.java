@@ -10,9 +10,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes the keys that match into an open JSON array, in slices. Confined to one event loop.
  *
- * <p>A scan ends at its limit, at the last key, or after a maximum number of visited keys. So a page can be short or even
- * empty and still have a cursor. A step that would exceed the limit is left to the next page, unless it is the first step
- * of the page. A page also ends before a shard that another group of the cluster serves; that group answers the next one.
+ * <p>A scan ends at its limit, at the last key, or after a maximum number of visited keys. So a page can be short or
+ * even empty and still have a cursor. A step that would exceed the limit is left to the next page, unless it is the
+ * first step of the page. A page also ends before a shard that another shard group serves; that group answers the next
+ * one.
  */
 final class KeyScan implements Slice {
     /** Writes an entry that matches. */

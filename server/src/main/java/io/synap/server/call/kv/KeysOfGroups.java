@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The commands on all keys, while the shards are in several groups of a cluster. Stateless. */
+/** Executes keyspace-wide commands across shard groups by scatter-gather. Stateless. */
 public final class KeysOfGroups {
     private static final String COUNT = "count keys";
     private static final String FLUSH = "flush keys";

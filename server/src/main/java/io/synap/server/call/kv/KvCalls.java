@@ -21,8 +21,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands {@code kv.*} with the results of the published Synap protocol, for the envelope and the short routes.
- * Confined to one event loop.
+ * Handles the commands {@code kv.*} with the results of the hivellm/synap-compatible API, for the envelope and the
+ * short routes. Confined to one event loop.
  */
 final class KvCalls {
 
@@ -112,7 +112,7 @@ final class KvCalls {
     private void increment(CommandCall call, boolean down) {
         store.key(call);
         Fields payload = call.payload();
-        // Some SDKs of the published Synap protocol use the name 'delta'.
+        // Some SDKs of the hivellm/synap-compatible API use the name 'delta'.
         long amount = payload.integer(payload.has("amount") ? "amount" : "delta", 1);
         if (down && amount == Long.MIN_VALUE) {
             throw new SynapException(ErrorCode.OVERFLOW);

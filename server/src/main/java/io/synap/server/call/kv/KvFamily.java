@@ -7,7 +7,7 @@ import io.synap.server.call.system.Admin;
 import io.synap.server.kv.KvCommands;
 import java.util.random.RandomGenerator;
 
-/** The key-value commands. Confined to one event loop. */
+/** Registers the key-value handlers. Confined to one event loop. */
 public final class KvFamily {
     private final KvStore store;
     private final KvReplies replies;

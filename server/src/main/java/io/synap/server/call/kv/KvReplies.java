@@ -218,7 +218,7 @@ public final class KvReplies {
         }
     }
 
-    /** Answers with a random key of any group of the cluster. */
+    /** Answers with a random key of any shard group. */
     void randomKey(CommandCall call) {
         if (store.servesAll()) {
             randomKey(call.out().beginObject().name("key"));

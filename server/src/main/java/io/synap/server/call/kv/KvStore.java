@@ -22,8 +22,8 @@ import io.synap.server.value.NativeText;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys as the commands of this package use them: it reads arguments into {@link #key}, {@link #destination} and {@link
- * #value}, and turns rejections into exceptions. Confined to one event loop.
+ * Adapts the key-value service for the handlers: it reads arguments into {@link #key}, {@link #destination} and
+ * {@link #value}, and turns rejections into exceptions. Confined to one event loop.
  */
 public final class KvStore {
     private static final int OVERHEAD_BYTES = EncodedOperation.PREFIX_BYTES_MAX + 64;
@@ -76,7 +76,7 @@ public final class KvStore {
         allowed.require(key);
     }
 
-    /** Reads the first of two keys, which the published Synap protocol names {@code source}. */
+    /** Reads the first of two keys, which the hivellm/synap-compatible API names {@code source}. */
     void source(CommandCall call) {
         call.key(key, "source", "key");
         check(key);
@@ -223,7 +223,7 @@ public final class KvStore {
         return commands;
     }
 
-    /** Whether this group of the cluster has all keys. */
+    /** Whether this shard group has all keys. */
     boolean servesAll() {
         return access().groups().servesAll();
     }
@@ -268,7 +268,7 @@ public final class KvStore {
         }
     }
 
-    /** Delays the command until the log has room for an operation with the key and that many more bytes. */
+    /** Delays the command until the log has capacity for an operation with the key and that many more bytes. */
     void ensureRoom(long bytes) {
         if (!access.hasLogSpace(bytes + key.length() + OVERHEAD_BYTES)) {
             throw new LogFull();

@@ -5,7 +5,7 @@ import io.synap.server.call.CommandRegistry;
 import io.synap.server.kv.RateLimit;
 import io.synap.server.value.Fields;
 
-/** The command on rate limiters, for all transports but the Redis protocol. Confined to one event loop. */
+/** Handles the command on rate limiters, for all transports but the Redis protocol. Confined to one event loop. */
 final class LimitCalls {
     private static final int PERIOD_MILLIS = 1000;
     private static final long NANOS_PER_MILLI = 1_000_000;

@@ -16,7 +16,9 @@ import io.synap.server.value.ValueOutput;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The commands on presence, which the group of the cluster keeps that serves the room's shard. Confined to one event loop. */
+/**
+ * Registers the presence handlers. The shard group that serves a room keeps its presence. Confined to one event loop.
+ */
 public final class PresenceFamily {
 
     private final PresenceFeeds feeds;

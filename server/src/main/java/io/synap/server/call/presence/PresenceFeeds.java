@@ -6,7 +6,7 @@ import io.synap.server.presence.Presence;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The watched rooms of one event loop. Confined to it. */
+/** The presence fan-outs of one event loop. Confined to it. */
 public final class PresenceFeeds {
     private final Presence presence;
     private final Map<Bytes, PresenceFeed> feeds = new HashMap<>();

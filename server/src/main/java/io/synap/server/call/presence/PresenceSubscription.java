@@ -38,7 +38,7 @@ public final class PresenceSubscription {
         }
     }
 
-    /** Starts to send events, or continues when the outlet has room again. */
+    /** Starts to send events, or continues when the outlet has capacity again. */
     public void resume() {
         if (view != null) {
             view.resume();

@@ -19,7 +19,7 @@ public final class PresenceView {
         this.outlet = outlet;
     }
 
-    /** Starts to send events, or continues when the outlet has room again. */
+    /** Starts to send events, or continues when the outlet has capacity again. */
     public void resume() {
         started = true;
         endTurn(false);

@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that publish messages and describe channels. Confined to one event loop. */
+/** Handles the commands that publish messages and describe channels. Confined to one event loop. */
 final class ChannelCalls {
 
     private final PubSub hub;

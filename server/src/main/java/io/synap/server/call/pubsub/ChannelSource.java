@@ -188,7 +188,7 @@ final class ChannelSource {
     /**
      * Returns the event for a message.
      *
-     * @param published whether the client uses the published Synap protocol
+     * @param published whether the client uses the hivellm/synap-compatible API
      */
     MessageEvent event(Message message, boolean published) {
         MessageEvent known = published ? lastPublished : last;

@@ -15,7 +15,8 @@ final class MessageEvent extends LiveEvent {
     private final NativeText scratch;
 
     /**
-     * @param published whether bytes that are not text are sent as an array of numbers, as in the published Synap protocol
+     * @param published whether bytes that are not text are sent as an array of numbers, as in the
+     *     hivellm/synap-compatible API
      */
     MessageEvent(Message message, boolean published, NativeText scratch) {
         super("message", null);

@@ -8,7 +8,7 @@ import io.synap.server.pubsub.PubSub;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** The commands on channels. Confined to one event loop. */
+/** Registers the handlers for channels. Confined to one event loop. */
 public final class PubSubFamily {
 
     private final ChannelCalls calls;

@@ -1,6 +1,6 @@
 /**
- * The commands on channels. Reading order: {@link io.synap.server.call.pubsub.PubSubFamily}; {@code ChannelCalls}; {@code
- * ChannelSource} and {@code ChannelSubscription}, which deliver messages to subscribers.
+ * The commands on channels. Reading order: {@link io.synap.server.call.pubsub.PubSubFamily}; {@code PubSubHandlers};
+ * {@code ChannelSubscriptionSource} and {@code ChannelSubscription}, which deliver messages to subscribers.
  */
 @NullMarked
 package io.synap.server.call.pubsub;

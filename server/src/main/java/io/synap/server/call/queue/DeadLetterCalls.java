@@ -23,7 +23,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that list, show and remove messages and dead letters, and publish dead letters again. Confined to one event loop. */
+/**
+ * Handles the commands that list, show and remove messages and dead letters, and publish dead letters again. Confined
+ * to one event loop.
+ */
 public final class DeadLetterCalls {
     private static final int REDRIVE_BYTES = 2048;
 

@@ -30,7 +30,7 @@ final class MessageJson {
         return Long.toString(Message.id(message));
     }
 
-    /** Writes the fields of the published Synap protocol without a message: all are null. */
+    /** Writes the fields of the hivellm/synap-compatible API without a message: all are null. */
     static void nothing(ValueOutput out) {
         for (String name : PUBLISHED) {
             out.name(name).nothing();
@@ -68,7 +68,7 @@ final class MessageJson {
         common(out, message);
     }
 
-    /** Writes the time of publication for the published Synap protocol. */
+    /** Writes the time of publication for the hivellm/synap-compatible API. */
     void created(ValueOutput out, long message) {
         out.name("created_at").number(access.toWall(Message.publishedMillis(message)));
     }

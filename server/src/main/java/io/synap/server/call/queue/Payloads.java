@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Converts payloads of messages from JSON and to JSON. Stateless.
  *
- * <p>Reading: an array of integers from 0 to 255 is bytes, as in the published Synap protocol; a string is its UTF-8; any
- * other value is its compact JSON text; {@code payload_base64} is bytes. Writing: see {@link Form}.
+ * <p>Reading: an array of integers from 0 to 255 is bytes, as in the hivellm/synap-compatible API; a string is its
+ * UTF-8; any other value is its compact JSON text; {@code payload_base64} is bytes. Writing: see {@link Form}.
  */
 final class Payloads {
     enum Form {

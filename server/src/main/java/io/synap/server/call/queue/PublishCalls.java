@@ -18,7 +18,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that publish messages. Confined to one event loop. */
+/** Handles the commands that publish messages. Confined to one event loop. */
 final class PublishCalls {
     private static final Shape MESSAGE = Shape.of(MessageField.SHAPE);
 
@@ -87,7 +87,7 @@ final class PublishCalls {
                 read(message, field);
             }
         }
-        // The published Synap protocol counts retries instead of deliveries.
+        // The hivellm/synap-compatible API counts retries instead of deliveries.
         if (message.has("max_retries")) {
             if (message.has(MessageField.MAX_DELIVERIES.jsonName())) {
                 throw Fields.invalid("'max_deliveries' and 'max_retries' exclude each other");

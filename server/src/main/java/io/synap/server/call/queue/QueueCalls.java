@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that create, describe, list and delete queues. Confined to one event loop. */
+/** Handles the commands that create, describe, list and delete queues. Confined to one event loop. */
 public final class QueueCalls {
     /** A name of the list. */
     private final NativeText text = new NativeText();

@@ -9,7 +9,7 @@ import io.synap.server.value.ValueOutput;
  * earlier.
  */
 final class QueueEvent extends LiveEvent {
-    /** @param published whether the client uses the published Synap protocol */
+    /** @param published whether the client uses the hivellm/synap-compatible API */
     record Form(Payloads.Form payload, boolean published) {}
 
     private final MessageJson json;

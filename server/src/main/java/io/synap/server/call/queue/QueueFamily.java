@@ -11,7 +11,7 @@ import io.synap.server.queue.QueueLimits;
 import io.synap.server.queue.QueueReceiver;
 import java.util.List;
 
-/** The commands on queues. Confined to one event loop. */
+/** Registers the handlers for queues. Confined to one event loop. */
 public final class QueueFamily {
     /** For a cluster with several groups. */
     public static final NameList QUEUES = QueueList.ofGroups();

@@ -15,7 +15,7 @@ import io.synap.server.value.NativeText;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queues as the commands of this package use them: it reads names into {@link #queue} and {@link #consumer}, and turns
+ * Adapts the queue service for the handlers: it reads names into {@link #queue} and {@link #consumer}, and turns
  * rejections into exceptions. Confined to one event loop.
  */
 final class QueueStore {
@@ -84,14 +84,16 @@ final class QueueStore {
         return QueueReport.of(commands, queue);
     }
 
-    /** Delays the command until the log has room for an operation with the queue's name and that many more bytes. */
+    /**
+     * Delays the command until the log has capacity for an operation with the queue's name and that many more bytes.
+     */
     void ensureRoom(long bytes) {
         if (!commands.access().hasLogSpace(bytes + queue.length() + OVERHEAD_BYTES)) {
             throw new LogFull();
         }
     }
 
-    /** Delays the command until the log has room for the operation that is being written. */
+    /** Delays the command until the log has capacity for the operation that is being written. */
     void ensureRoomForOperation() {
         ensureRoom(commands.operationBytes());
     }

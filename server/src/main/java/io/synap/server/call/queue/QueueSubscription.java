@@ -36,10 +36,11 @@ import org.slf4j.LoggerFactory;
 /**
  * A consumer that receives messages of a queue as they arrive. Confined to its event loop.
  *
- * <p>All waiting consumers of a queue form a line. A subscription is in the line while it can take messages, and moves to the
- * end of the line with each delivery. It leaves the line while the client has {@code prefetch} unacknowledged messages or
- * does not read from its connection. {@link Deliveries} reports acknowledgements. It does not report leases that expire, so
- * the subscription reads the queue when the next lease should have expired.
+ * <p>All waiting consumers of a queue form a wait queue. A subscription is in the wait queue while it can take
+ * messages, and moves to the end of the wait queue with each delivery. It leaves the wait queue while the client has
+ * {@code prefetch} unacknowledged messages or does not read from its connection. {@link Deliveries} reports
+ * acknowledgements. It does not report leases that expire, so the subscription reads the queue when the next lease
+ * should have expired.
  */
 final class QueueSubscription implements LiveSubscription {
     private static final Logger LOG = LoggerFactory.getLogger(QueueSubscription.class);
@@ -121,7 +122,7 @@ final class QueueSubscription implements LiveSubscription {
         handler.handle(call);
     }
 
-    /** Enters the line if the client can take messages. */
+    /** Enters the wait queue if the client can take messages. */
     @Override
     public void resume() {
         if (closed || inLine != null || waitsForLog || capacity() == 0) {
@@ -160,7 +161,7 @@ final class QueueSubscription implements LiveSubscription {
         }
     }
 
-    /** Receives messages when it is first in the line. Always false: the subscription continues to wait. */
+    /** Receives messages when it is first in the wait queue. Always false: the subscription continues to wait. */
     private boolean receive() {
         if (closed) {
             return false;
@@ -199,7 +200,7 @@ final class QueueSubscription implements LiveSubscription {
             }
             checkAt(Message.leaseDeadline(messages.message(0)));
         }
-        // First, so that a message that is published in answer to these goes to the next in line.
+        // First, so that a message that is published in answer to these goes to the next waiter.
         Waiters.Waiter waiter = inLine;
         if (waiter != null) {
             waiter.requeue();
@@ -209,7 +210,7 @@ final class QueueSubscription implements LiveSubscription {
         outlet.flush(source.endBatch());
     }
 
-    /** Leaves the line while the log is full, since other consumers may not need the log. */
+    /** Leaves the wait queue while the log is full, since other consumers may not need the log. */
     private void waitForLog() {
         leaveLine();
         waitsForLog = true;

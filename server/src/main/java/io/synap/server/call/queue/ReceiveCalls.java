@@ -14,7 +14,7 @@ import io.synap.server.value.Parameters;
 import io.synap.server.value.ValueOutput;
 import java.util.List;
 
-/** The commands that receive messages and can wait for them. Confined to one event loop. */
+/** Handles the commands that receive messages and can wait for them. Confined to one event loop. */
 public final class ReceiveCalls {
     /** The form of the result. */
     private enum Form {

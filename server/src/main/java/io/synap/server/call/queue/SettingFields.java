@@ -33,7 +33,7 @@ final class SettingFields {
         };
     }
 
-    /** The published Synap protocol has leases in seconds, 0 for the default, and retries instead of deliveries. */
+    /** The hivellm/synap-compatible API has leases in seconds, 0 for the default, and retries instead of deliveries. */
     private static void readPublished(Fields fields, Map<QueueSetting, Long> changes) {
         long lease = fields.integer("ack_deadline_secs", 0);
         if (lease != 0) {

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands that end deliveries or extend their leases. Confined to one event loop.
+ * Handles the commands that ack, nack or reject deliveries, or extend their leases. Confined to one event loop.
  *
  * <p>A client names a delivery by its receipt in the path or in {@code receipt}, {@code message_id} or {@code id}. A message
  * ID stands for the message's current delivery. {@code receipts} or {@code ids} name several deliveries; the result then has
@@ -60,8 +60,9 @@ final class SettleCalls {
     }
 
     /**
-     * Returns deliveries to {@link QueueStore#queue}. With {@code release} they do not count, so that no message becomes a
-     * dead letter. With {@code requeue: false}, which is of the published Synap protocol, it rejects them.
+     * Returns deliveries to {@link QueueStore#queue}. With {@code release} they do not count, so that no message
+     * becomes a dead letter. With {@code requeue: false}, which is of the hivellm/synap-compatible API, it rejects
+     * them.
      */
     void nack(CommandCall call) {
         Fields fields = call.payload();
@@ -75,7 +76,7 @@ final class SettleCalls {
     }
 
     private static long delay(CommandCall call) {
-        // Clients of the published Synap protocol expect the message behind all others.
+        // Clients of the hivellm/synap-compatible API expect the message behind all others.
         boolean published = call.answersAbsence() || call.dialect() == Dialect.SHORT;
         long atOnce = published ? QueueCodec.BEHIND : 0;
         Fields fields = call.payload();

@@ -11,7 +11,7 @@ import io.synap.server.value.NativeText;
 import io.synap.server.value.Parameters;
 import java.nio.charset.StandardCharsets;
 
-/** The commands that find related events in all rooms. Confined to one event loop. */
+/** Handles the commands that find related events in all rooms. Confined to one event loop. */
 final class CauseCalls {
     private final RoomStore store;
     private final CauseSearch causes;

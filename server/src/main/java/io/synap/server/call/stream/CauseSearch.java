@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds events by their correlation_id, in one room or in all that the client may read. Confined to one event loop.
  *
- * <p>The events of a page are in order of time. Consecutive pages go through the shards, and within a shard through the events
- * in the order in which they were appended. A page ends before a shard that another group of the cluster serves; that group answers
- * the next one.
+ * <p>The events of a page are in order of time. Consecutive pages go through the shards, and within a shard through the
+ * events in the order in which they were appended. A page ends before a shard that another shard group serves; that
+ * group answers the next one.
  */
 final class CauseSearch {
     static final int SLICE_EVENTS = 16;

@@ -18,8 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The commands that receive events of a shared group, and acknowledge, return, reject or extend deliveries. Confined to one
- * event loop.
+ * Handles the commands that receive events of a shared group, and acknowledge, return, reject or extend deliveries.
+ * Confined to one event loop.
  *
  * <p>A receipt {@code offset-number} names a delivery. An offset alone names the last delivery of the event.
  */

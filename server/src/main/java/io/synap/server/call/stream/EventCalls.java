@@ -16,7 +16,7 @@ import io.synap.server.value.Parameters;
 import io.synap.server.value.ValueOutput;
 import java.util.List;
 
-/** The commands that append, read and remove events, in the form of REST. Confined to one event loop. */
+/** Handles the commands that append, read and remove events, in the form of REST. Confined to one event loop. */
 final class EventCalls {
     private final RoomStore store;
     private final Publishing publishing;

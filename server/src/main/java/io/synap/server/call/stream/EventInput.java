@@ -59,7 +59,7 @@ final class EventInput {
     /**
      * Adds an event to the append that {@link StreamCommands} is encoding.
      *
-     * @param published whether the request uses the published protocol, in which unknown fields are ignored
+     * @param published whether the request uses the hivellm/synap-compatible API, in which unknown fields are ignored
      * @param traceparent the trace context for the headers, unless they have one; null for none
      * @throws SynapException INVALID_ARGUMENT when the event is empty or a field is not valid
      */

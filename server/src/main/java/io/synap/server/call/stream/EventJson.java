@@ -27,7 +27,9 @@ final class EventJson {
     enum Data {
         /** A JSON value, or a string if the payload is not JSON. */
         NATURAL,
-        /** An array with the bytes of the JSON text as numbers from 0 to 255, as in the published protocol. */
+        /**
+         * An array with the bytes of the JSON text as numbers from 0 to 255, as in the hivellm/synap-compatible API.
+         */
         OCTETS
     }
 

@@ -17,7 +17,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that create, show and delete a room's groups, shared or exclusive. Confined to one event loop. */
+/**
+ * Handles the commands that create, show and delete a room's groups, shared or exclusive. Confined to one event loop.
+ */
 final class GroupCalls {
     private static final String EXCLUSIVE = "exclusive";
     /** Groups that are copied while the shard stays locked. */

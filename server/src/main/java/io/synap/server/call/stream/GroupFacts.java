@@ -12,7 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A copy of a shared group's state. */
+/** A snapshot of a shared group's state. */
 record GroupFacts(
         String name,
         long cursor,

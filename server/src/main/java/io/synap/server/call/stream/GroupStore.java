@@ -14,8 +14,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands on shared groups for HTTP and WebSocket: they apply to {@link RoomStore#room} and {@link #group}, and throw
- * errors. Confined to one event loop.
+ * Adapts the shared group service for HTTP and WebSocket: calls apply to {@link RoomStore#room} and {@link #group}, and
+ * throw errors. Confined to one event loop.
  */
 final class GroupStore {
     final RoomStore rooms;

@@ -41,7 +41,7 @@ public final class PartitionEvents {
     /**
      * Encodes an append of events to a room. The returned operation is valid until the next call.
      *
-     * @param published whether the request uses the published protocol, in which unknown fields are ignored
+     * @param published whether the request uses the hivellm/synap-compatible API, in which unknown fields are ignored
      * @param traceparent the trace context for their headers; null for none
      */
     public long encode(byte[] room, List<Fields> events, boolean published, @Nullable String traceparent) {
@@ -84,7 +84,7 @@ public final class PartitionEvents {
         out.name("events").beginArray();
     }
 
-    /** Writes and counts events, with the additional members that the published protocol has in topics. */
+    /** Writes and counts events, with the additional members that the hivellm/synap-compatible API has in topics. */
     private final class Counting implements RoomPage.Item {
         private final Partition partition;
         private final Data form;

@@ -25,7 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The commands on a shared group's pending events and its dead letters. Confined to one event loop. */
+/** Handles the commands on a shared group's pending events and its dead letters. Confined to one event loop. */
 final class PendingCalls {
     /** Items that are copied while the shard stays locked. */
     private static final int SLICE = 64;

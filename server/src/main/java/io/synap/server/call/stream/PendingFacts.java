@@ -14,7 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of the state of a pending event or dead letter.
+ * A snapshot of the state of a pending event or dead letter.
  *
  * @param reason why it is a dead letter; null for a pending event
  * @param at for a dead letter, when it became one; for a pending event, when its lease or delay ends, 0 for never

@@ -11,7 +11,7 @@ import io.synap.server.value.NativeText;
 import io.synap.server.value.Parameters;
 import io.synap.server.value.ValueOutput;
 
-/** The commands that list, show, configure and trim rooms, in the form of REST. Confined to one event loop. */
+/** Handles the commands that list, show, configure and trim rooms, in the form of REST. Confined to one event loop. */
 final class RoomCalls {
     private final RoomStore store;
 

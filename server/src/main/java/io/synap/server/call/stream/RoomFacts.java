@@ -11,7 +11,7 @@ import io.synap.server.value.ValueOutput;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of a room's state.
+ * A snapshot of a room's state.
  *
  * @param bytes size of the events, as the retention counts it
  * @param consumed number of events that shared groups have delivered, counted once per group
@@ -89,7 +89,7 @@ record RoomFacts(
         out.endObject();
     }
 
-    /** Writes the form of the published protocol. */
+    /** Writes the form of the hivellm/synap-compatible API. */
     void writeStats(ValueOutput out, int subscribers) {
         out.beginObject()
                 .name("name")

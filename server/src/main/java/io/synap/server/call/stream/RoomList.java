@@ -18,8 +18,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists rooms in slices: shard by shard, and within a shard by name. A room that exists during the whole listing is contained
- * exactly once. A page ends before a shard that another group of the cluster serves; that group answers the next one. Confined to one event loop.
+ * Lists rooms in slices: shard by shard, and within a shard by name. A room that exists during the whole listing is
+ * contained exactly once. A page ends before a shard that another shard group serves; that group answers the next one.
+ * Confined to one event loop.
  */
 final class RoomList implements Slice {
     interface Item {
@@ -74,7 +75,7 @@ final class RoomList implements Slice {
         if (cursor != null && !cursor.isEmpty()) {
             startAt(cursor);
         }
-        // All names with a prefix such as {logs}: are in one shard, so no other group of the cluster is needed.
+        // All names with a prefix such as {logs}: are in one shard, so no other shard group is needed.
         int tag = prefix.indexOf('{');
         boolean hasTag = tag >= 0 && prefix.indexOf('}', tag) > tag + 1;
         end = hasTag ? Slots.shardOf(this.prefix) + 1 : Slots.SHARDS;

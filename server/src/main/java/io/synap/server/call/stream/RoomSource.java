@@ -42,7 +42,10 @@ final class RoomSource {
         return this::open;
     }
 
-    /** Subscriptions of the published protocol: payloads are arrays of bytes, and the default start is the first event. */
+    /**
+     * Subscriptions of the hivellm/synap-compatible API: payloads are arrays of bytes, and the default start is the
+     * first event.
+     */
     LiveSource published() {
         return this::openPublished;
     }

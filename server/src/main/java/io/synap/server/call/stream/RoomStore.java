@@ -28,8 +28,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands on rooms for HTTP and WebSocket: they apply to the room that {@link #room} names, and throw errors. Confined
- * to one event loop.
+ * Adapts the stream service for HTTP and WebSocket: calls apply to the room that {@link #room} names, and throw errors.
+ * Confined to one event loop.
  */
 final class RoomStore {
     private static final int OVERHEAD_BYTES = EncodedOperation.PREFIX_BYTES_MAX + 64;
@@ -159,7 +159,7 @@ final class RoomStore {
     }
 
     /**
-     * Checks that the log has room for an operation of this size, without the room's name.
+     * Checks that the log has capacity for an operation of this size, without the room's name.
      *
      * @throws LogFull to repeat the command when it has
      */

@@ -105,7 +105,7 @@ final class RoomSubscription implements LiveSubscription {
         for (int slices = 0; !closed && slices < TURN_SLICES; slices++) {
             int most = Math.min(outlet.room(), RoomReader.SLICE_EVENTS);
             if (most <= 0) {
-                // The outlet calls resume() when it has room.
+                // The outlet calls resume() when it has capacity.
                 return;
             }
             if (!tail.read(next, most)) {
@@ -136,7 +136,7 @@ final class RoomSubscription implements LiveSubscription {
         }
     }
 
-    /** Sends the slice that the tail has read, as far as the outlet has room. */
+    /** Sends the slice that the fan-out has read, as far as the outlet has capacity. */
     void take(RoomReader reader, long awaited) {
         int room = outlet.room();
         boolean sent = skipTo(reader.trimmedTo());
@@ -147,7 +147,7 @@ final class RoomSubscription implements LiveSubscription {
                 continue;
             }
             if (room <= 0) {
-                // A second call, after which the outlet calls resume() when it has room.
+                // A second call, after which the outlet calls resume() when it has capacity.
                 room = outlet.room();
             }
             if (room <= 0) {

@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends appended events of a room to the subscribers of one event loop. Confined to that loop.
+ * Fans out appended events of a room to the subscribers of one event loop. Confined to that loop.
  *
- * <p>When the room grows, the tail reads and encodes each event once, and gives it to all subscribers that have received the
- * previous ones. A subscriber without room for an event falls behind: it keeps only its offset, reads the room itself when it
- * has room, and joins the tail again at the end. So slow subscribers need no buffers.
+ * <p>When the room grows, the fan-out reads and encodes each event once, and gives it to all subscribers that have
+ * received the previous ones. A subscriber without capacity for an event falls behind: it keeps only its offset, reads
+ * the room itself when it has capacity, and joins the fan-out again at the end. So slow subscribers need no buffers.
  */
 final class RoomTail {
     /** Slices that are read before the event loop serves other connections. */
@@ -169,7 +169,7 @@ final class RoomTail {
         exchange(subscription.place(), caughtUp++);
     }
 
-    /** A subscription that was at the end of the room has no room for the next event. */
+    /** A subscription that was at the end of the room has no capacity for the next event. */
     void fellBehind(RoomSubscription subscription) {
         exchange(subscription.place(), --caughtUp);
     }

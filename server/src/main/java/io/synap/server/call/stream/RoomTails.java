@@ -7,7 +7,7 @@ import io.synap.server.stream.StreamCommands;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The rooms that have subscribers on one event loop. Confined to that loop. */
+/** The fan-outs of the subscribed rooms on one event loop. Confined to that loop. */
 final class RoomTails {
     private final RoomReader reader;
     private final Waiters waiters;

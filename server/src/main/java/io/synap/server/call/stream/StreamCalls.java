@@ -13,7 +13,7 @@ import io.synap.server.value.ValueOutput;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The commands {@code stream.*} of the published Synap protocol. Confined to one event loop. */
+/** Handles the commands {@code stream.*} of the hivellm/synap-compatible API. Confined to one event loop. */
 final class StreamCalls {
     private final RoomStore store;
     private final Publishing publishing;

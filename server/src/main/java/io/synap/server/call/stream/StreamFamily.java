@@ -20,7 +20,7 @@ import io.synap.server.value.Parameters;
 import java.util.List;
 import java.util.function.LongConsumer;
 
-/** The commands on rooms, their events and their groups. Confined to one event loop. */
+/** Registers the handlers for rooms, their events and their groups. Confined to one event loop. */
 public final class StreamFamily {
     /** For a cluster with several groups. */
     public static final NameList ROOMS = new NameList(

@@ -24,7 +24,7 @@ import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The commands {@code group.*} on exclusive consumer groups. Confined to one event loop. */
+/** Handles the commands {@code group.*} on exclusive consumer groups. Confined to one event loop. */
 final class GroupCalls {
     private static final long SESSION_MILLIS_DEFAULT = 30_000;
 

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The commands {@code topic.*}. Confined to one event loop. */
+/** Handles the commands {@code topic.*}. Confined to one event loop. */
 final class TopicCalls {
     private static final int PARTITIONS_DEFAULT = 3;
 
@@ -58,7 +58,7 @@ final class TopicCalls {
         ValueOutput out = call.out().beginObject().name("success").flag(true);
         out.name("topic").text(TopicStore.shown(topic));
         out.name("num_partitions").number(partitions);
-        // The published protocol expects this field; replication is a property of the server, not of a topic.
+        // The hivellm/synap-compatible API expects this field; replication is a property of the server, not of a topic.
         out.name("replication_factor").number(1).endObject();
     }
 

@@ -7,7 +7,7 @@ import io.synap.server.call.stream.PartitionEvents;
 import io.synap.server.topic.TopicCommands;
 import java.util.random.RandomGenerator;
 
-/** The commands on topics and exclusive consumer groups. Confined to one event loop. */
+/** Registers the handlers for topics and exclusive consumer groups. Confined to one event loop. */
 public final class TopicFamily {
     private final TopicCalls topics;
     private final GroupCalls groups;

@@ -10,7 +10,7 @@ import io.synap.server.value.ValueOutput;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The lists of topics and of their groups, for a cluster with several groups of nodes. Stateless. */
+/** The lists of topics and of their groups, for a cluster with several shard groups. Stateless. */
 public final class TopicLists {
     public static final NameList TOPICS = new NameList(
             "list topics", (shard, after, most) -> shard.topics().topicNames(after, most), (access, name, out) -> {

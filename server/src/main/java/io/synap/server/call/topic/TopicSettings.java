@@ -7,9 +7,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the settings of a topic's partitions: those of rooms, see {@link RoomSettings}, or {@code retention_policy: {type:
- * "Time" | "Size" | "Messages" | "Combined" | "Infinite", retention_secs, max_bytes, max_messages}} of the published protocol.
- * Stateless.
+ * Parses the settings of a topic's partitions: those of rooms, see {@link RoomSettings}, or {@code retention_policy:
+ * {type: "Time" | "Size" | "Messages" | "Combined" | "Infinite", retention_secs, max_bytes, max_messages}} of the
+ * hivellm/synap-compatible API. Stateless.
  */
 final class TopicSettings {
     private static final long MILLIS = 1000;

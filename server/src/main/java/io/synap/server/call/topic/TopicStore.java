@@ -74,7 +74,7 @@ final class TopicStore {
     }
 
     /**
-     * Checks that the log has room for a command with this number of offsets or rooms.
+     * Checks that the log has capacity for a command with this number of offsets or rooms.
      *
      * @throws LogFull to repeat the command when it has
      */

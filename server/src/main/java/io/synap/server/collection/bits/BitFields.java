@@ -48,13 +48,13 @@ final class BitFields {
     /** That of the next write. */
     private KeyEvent event = KeyEvent.SETBIT;
 
-    /** In a unit. */
+    /** In a shard transaction. */
     void getBit(Request request) {
         readBit(request);
         request.reply().integer(load(Strings.read(request, 1)));
     }
 
-    /** In a unit. */
+    /** In a shard transaction. */
     void setBit(Request request) {
         readBit(request);
         long bit = request.integerOr(3, -1);

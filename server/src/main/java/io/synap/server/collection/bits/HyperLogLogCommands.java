@@ -15,7 +15,7 @@ final class HyperLogLogCommands {
     private final byte[] maxima = new byte[HyperLogLog.REGISTERS];
     private final int[] changed = new int[PATCHES_MAX];
 
-    /** In a unit. */
+    /** In a shard transaction. */
     void add(Request request) {
         long entry = Strings.find(request, 1);
         sketch.load(entry);

@@ -12,7 +12,7 @@ import io.synap.server.collection.CollectionKeys;
 import io.synap.server.collection.Request;
 import io.synap.server.notify.KeyEvent;
 
-/** Reads and writes the strings that the arguments of a command name, within a unit. Stateless. */
+/** Reads and writes the strings that the arguments of a command name, within a shard transaction. Stateless. */
 final class Strings {
 
     private Strings() {}

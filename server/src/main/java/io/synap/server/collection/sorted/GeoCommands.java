@@ -14,7 +14,7 @@ import io.synap.server.collection.Request;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 
-/** The commands on positions. Confined to one event loop. */
+/** The geo commands. Confined to one event loop. */
 final class GeoCommands {
     private static final int COORDINATE_PLACES = 17;
 

@@ -74,7 +74,7 @@ abstract class Ordering extends Calculation {
         return steps > REPEATED_STEPS_MAX;
     }
 
-    /** The type of a key whose shard the unit holds; an absent key counts as a sorted set. */
+    /** The type of a key whose shard the shard transaction holds; an absent key counts as a sorted set. */
     static ValueType typeOf(Request request, int key) {
         long entry = request.access().findLocked(request.key(key), request.length(key));
         return entry == 0 ? SORTED_SET : Entry.type(entry);

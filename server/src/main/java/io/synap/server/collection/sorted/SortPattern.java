@@ -60,7 +60,7 @@ record SortPattern(int argument, boolean isElement, int star, int arrow) {
     }
 
     /**
-     * Looks up the value for an element. Within a unit, the shard of the value stays locked.
+     * Looks up the value for an element. Within a shard transaction, the shard of the value stays locked.
      *
      * @param name space for the name of the key
      * @throws SynapException NO_PERMISSION if the client may not read that key

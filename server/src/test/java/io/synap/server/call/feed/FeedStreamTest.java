@@ -63,7 +63,7 @@ final class FeedStreamTest {
         return new KeyWatchSource(node.feed, node.newAccess(), json);
     }
 
-    /** A client's connection, with as much room as the test gives. Its lists may be read from any thread. */
+    /** A client's connection, with as much capacity as the test gives. Its lists may be read from any thread. */
     private final class FakeOutlet implements Outlet {
         final List<String> sent = Collections.synchronizedList(new ArrayList<>());
         final AtomicInteger room = new AtomicInteger(Integer.MAX_VALUE);
@@ -103,7 +103,7 @@ final class FeedStreamTest {
         }
     }
 
-    /** A command with arguments in JSON, of the published protocol if they say so. */
+    /** A command with arguments in JSON, of the hivellm/synap-compatible API if they say so. */
     private static TestCall call(String arguments) {
         boolean published = arguments.contains("'published':true");
         return new TestCall(arguments, published ? Dialect.SHORT : Dialect.REST);

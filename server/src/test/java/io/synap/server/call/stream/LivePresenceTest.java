@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Who comes and goes in a room, as its subscribers see it. */
+/** Joins and leaves in a room, as its subscribers see them. */
 final class LivePresenceTest {
     private static final int MUCH = 1 << 20;
 

@@ -238,7 +238,7 @@ final class RoomLab implements AutoCloseable {
         return subscriber;
     }
 
-    /** A client in memory, which takes what it is sent as long as it has room. Confined to the loop. */
+    /** A client in memory, which takes what it is sent as long as it has capacity. Confined to the loop. */
     final class Subscriber implements Outlet {
         final List<JsonNode> events = new ArrayList<>();
         /** What was let go at once, or when a log position is synced. */
