@@ -28,11 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A cluster without other servers: it agrees on what its only member proposes, but late, and in the end perhaps never. Thread-safe.
+ * A simulated quorum: it commits what its only member proposes, but late, and in the end perhaps never. Thread-safe.
  *
- * <p>With {@code -Dsynap.majority=late} all servers that tests start in their own process are members of such a cluster,
- * unless their test is about the disk or the replicas of a single server.
- * {@code -Dsynap.seed=N} sets the delays.
+ * <p>With {@code -Dsynap.majority=late} all servers that tests start in their own process are members of such a
+ * cluster, unless their test is about the disk or the replicas of a single server. {@code -Dsynap.seed=N} sets the
+ * delays.
  */
 public final class LateMajority implements AgreedLog.Proposer, AutoCloseable {
     /** Whether every server has one. */
@@ -76,8 +76,8 @@ public final class LateMajority implements AgreedLog.Proposer, AutoCloseable {
     /**
      * Lets a member lead.
      *
-     * @param entriesMax after this number of entries nothing is agreed on any more, and the member is deposed later
-     * @param agreed is given the content of each entry as Latin-1, before the member learns that it was agreed on
+     * @param entriesMax after this number of entries nothing is committed any more, and the member steps down later
+     * @param agreed is given the content of each entry as Latin-1, before the member learns that it was committed
      */
     public static LateMajority lead(AgreedLog log, int entriesMax, Consumer<String> agreed) {
         LateMajority started = new LateMajority(log, entriesMax, agreed);
@@ -137,7 +137,7 @@ public final class LateMajority implements AgreedLog.Proposer, AutoCloseable {
         log.close();
     }
 
-    /** A majority for a bare node, which stores what was agreed on in a folder of its own. Thread-safe. */
+    /** A majority for a bare node, which stores what was committed in a folder of its own. Thread-safe. */
     public static final class OfNode implements AutoCloseable {
         private final Engine engine;
         private final Persistence persistence;
@@ -161,7 +161,7 @@ public final class LateMajority implements AgreedLog.Proposer, AutoCloseable {
             majority = lead(log, Integer.MAX_VALUE, entry -> {});
         }
 
-        /** What was agreed on. */
+        /** What was committed. */
         public Persistence persistence() {
             return persistence;
         }
@@ -170,7 +170,7 @@ public final class LateMajority implements AgreedLog.Proposer, AutoCloseable {
             return log;
         }
 
-        /** Lets the majority agree on nothing until {@link #release}, which is to be called on the same thread. */
+        /** Lets the majority commit nothing until {@link #release}, which is to be called on the same thread. */
         public void hold() {
             majority.agreeing.lock();
         }

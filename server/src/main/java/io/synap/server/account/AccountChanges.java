@@ -34,7 +34,7 @@ public final class AccountChanges {
     private static final int PASSWORD_CHARS_MAX = 1024;
     private static final int WAITING_MAX = 1_000;
 
-    /** How often a change begins, if other groups of the cluster change accounts at the same time. */
+    /** How often a change begins, if other shard groups change accounts at the same time. */
     private static final int ATTEMPTS_MAX = 8;
     /** Lets people and secret scanners recognise a key. */
     private static final String KEY_PREFIX = "synap_";
@@ -320,7 +320,7 @@ public final class AccountChanges {
         copy = ofCluster;
     }
 
-    /** Takes over the accounts of the first group of the cluster, between two changes. */
+    /** Copies the accounts of the first shard group, between two changes. */
     CompletionStage<Boolean> refresh() {
         return inOrder(() -> CompletableFuture.completedStage(true));
     }

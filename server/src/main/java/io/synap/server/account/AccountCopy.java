@@ -27,10 +27,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the accounts the same in all groups of a cluster. Thread-safe.
+ * Synchronizes the accounts across all shard groups. Thread-safe.
  *
- * <p>The first group decides. The leader of each other group asks it for differences, regularly and before each change. It checks a
- * change against its copy, and the first group stores it only if it still has the same accounts.
+ * <p>The first group is authoritative. The leader of each other group polls it for differences, periodically and before
+ * each change. It validates a change against its copy, and the first group stores it only if its accounts are
+ * unchanged.
  */
 public final class AccountCopy implements JoinTerms {
     static final String COMPARE = "compare accounts";
@@ -85,7 +86,7 @@ public final class AccountCopy implements JoinTerms {
         String secret = accounts.tokens().secret();
         boolean hasSecret = in.readUTF().equals(Hashes.stamp(secret));
         if (in.readBoolean() != closed) {
-            // A former leader must not open the others.
+            // A former leader must not disable authentication in the other groups.
             questions.confirm();
         }
         return out -> {
@@ -95,7 +96,10 @@ public final class AccountCopy implements JoinTerms {
         };
     }
 
-    /** Answers the records that the other group lacks, whether these are all, and the hashes of those that it has too many. */
+    /**
+     * Returns the records that the other group lacks, whether these are all, and the hashes of those that it has too
+     * many.
+     */
     private Body answerRead(DataInputStream in) throws IOException, InterruptedException {
         Set<Long> surplus = readHashes(in);
         Map<String, String> missing = new HashMap<>();
@@ -145,7 +149,7 @@ public final class AccountCopy implements JoinTerms {
         }
     }
 
-    /** Whether another group decides. */
+    /** Whether another group is authoritative. */
     boolean follows() {
         return node.groups().self() != Groups.FIRST;
     }
@@ -160,7 +164,7 @@ public final class AccountCopy implements JoinTerms {
                     current = true;
                 } catch (IOException | RuntimeException failed) {
                     if (current) {
-                        LOG.warn("changes of accounts do not reach this group: {}", failed.getMessage());
+                        LOG.warn("account sync to this shard group failed: {}", failed.getMessage());
                     }
                     current = false;
                 }
@@ -168,7 +172,7 @@ public final class AccountCopy implements JoinTerms {
         }
     }
 
-    /** Takes over what the first group has. No change runs meanwhile. */
+    /** Copies the accounts of the first group. No change runs meanwhile. */
     CompletionStage<Void> refresh() {
         return aside(() -> {
             DataInputStream answer = askFirst(COMPARE, out -> {

@@ -21,11 +21,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out who a client is: by the password of a user, an API key, a token, or the administrator's key of the configuration.
- * Thread-safe.
+ * Authenticates a client by the password of a user, an API key, a token, or the administrator's key of the
+ * configuration. Thread-safe.
  *
- * <p>While there are no accounts, everybody may do everything, if that is allowed. Then the server must listen on loopback
- * addresses only.
+ * <p>While there are no accounts, everybody may do everything, if that is allowed. Then the server must listen on
+ * loopback addresses only.
  */
 public final class Accounts implements Authenticator, AutoCloseable {
     /** The minimum length of the administrator's key. */
@@ -119,7 +119,7 @@ public final class Accounts implements Authenticator, AutoCloseable {
         return logins;
     }
 
-    /** Takes over a record that has changed. */
+    /** Reloads a changed record. */
     private void reload(String record) {
         if (!Directory.isAccount(record) && !record.equals(Directory.CLOSED)) {
             return;

@@ -16,11 +16,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All accounts at one moment. Immutable, thread-safe. Each change makes another directory, so an object that remembers the
- * directory from which it has taken its rights sees that they may have changed.
+ * An immutable snapshot of all accounts. Thread-safe. Each change creates a new directory, so an object that caches
+ * permissions detects a change by comparing directories.
  */
 public final class Directory {
-    /** The record that a further group of a cluster has while the first one asks clients for credentials. */
+    /** The record that a further shard group has while the first one asks clients for credentials. */
     static final String CLOSED = "accounts required";
 
     private static final String USER = "user/";
@@ -141,7 +141,7 @@ public final class Directory {
         return digest;
     }
 
-    /** Whether this is a further group of a cluster whose first group asks clients for credentials. */
+    /** Whether this is a further shard group whose first group asks clients for credentials. */
     public boolean isClosed() {
         return closed;
     }

@@ -7,7 +7,7 @@ import java.util.HexFormat;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Quick hashes, for secrets that are random or stay in memory. Thread-safe, no state. */
+/** Fast hashes, for secrets that are random or stay in memory. Thread-safe, no state. */
 final class Hashes {
     private static final String MAC = "HmacSHA256";
     private static final int SHORT_CHARS = 16;

@@ -5,8 +5,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names the accounts that have issued tokens, so that a token is worth nothing when its issuer is removed or disabled, or gets
- * another password. Thread-safe.
+ * Identifies the accounts that have issued tokens, so that a token becomes invalid when its issuer is removed or
+ * disabled, or gets another password. Thread-safe.
  */
 final class Issuers {
     /** Clients of a server without accounts. */

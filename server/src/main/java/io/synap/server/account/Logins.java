@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Verifies passwords on a thread of its own, one after the other, because each one takes 7 MiB. Remembers for a short time
- * which ones were right, since HTTP Basic sends the password with every request. Thread-safe.
+ * Verifies passwords on a thread of its own, one after the other, because each one takes 7 MiB. Caches successful
+ * results briefly, since HTTP Basic sends the password with every request. Thread-safe.
  */
 final class Logins implements AutoCloseable {
     private static final int WAITING_MAX = 64;

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The accounts among the records of a node. Thread-safe. */
+/** Stores the accounts in the records of a node. Thread-safe. */
 public final class NodeAccounts implements AccountStore {
     private final Node node;
     private final Records records;

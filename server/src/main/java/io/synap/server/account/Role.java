@@ -18,7 +18,7 @@ public record Role(String name, List<Grant> grants) {
                     all("operator", "read", "write", "configure"),
                     all("writer", "read", "write"),
                     all("reader", "read"),
-                    // The name that clients of the published protocol know.
+                    // The name that clients of the hivellm/synap-compatible API know.
                     all("readonly", "read"))
             .collect(Collectors.toUnmodifiableMap(Role::name, Function.identity()));
 

@@ -76,7 +76,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
         thread.start();
     }
 
-    /** Exchanges events with the other groups of the cluster; one of them serves the room. */
+    /** Exchanges events with the other shard groups; one of them serves the room. */
     public void connect(GroupQuestions questions) {
         groups = questions;
         questions.on(QUESTION, in -> {

@@ -2,7 +2,7 @@ package io.synap.server.call;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Ends a handler that has changed nothing. It starts again when the backend has answered. */
+/** Aborts a handler that has changed nothing. The handler is retried with the hook's response. */
 final class BackendAsked extends RuntimeException {
     private static final long serialVersionUID = 1;
 

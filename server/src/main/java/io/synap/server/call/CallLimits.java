@@ -1,9 +1,9 @@
 package io.synap.server.call;
 
 /**
- * What one command may ask for, on every transport. Thread-safe, immutable.
+ * Per-command limits, on every transport. Thread-safe, immutable.
  *
- * @param roomTimeoutMillis how long a write waits for space in the log before it fails with OVERLOADED
+ * @param roomTimeoutMillis how long a write waits for log capacity before it fails with OVERLOADED
  * @param waitMillisMax how long a command may wait for a message or an event
  * @param batchMax keys, messages or events in one command
  * @param listMax elements in one page of a list

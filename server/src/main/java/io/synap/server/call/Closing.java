@@ -3,7 +3,7 @@ package io.synap.server.call;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
-/** Ends a subscription at its client's request. Stateless. */
+/** Handles unsubscribe commands. Stateless. */
 public final class Closing {
     private Closing() {}
 

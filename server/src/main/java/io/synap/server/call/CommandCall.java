@@ -45,7 +45,7 @@ public interface CommandCall {
     /** Who sends the command. */
     Identity identity();
 
-    /** The number of the client's connection in the list of all; 0 for a client in the server's process. */
+    /** The number of the client's connection in the client list; 0 for a client in the server's process. */
     long clientId();
 
     /** The IP address of the client; empty if it is in the server's process. */
@@ -82,14 +82,14 @@ public interface CommandCall {
         return payload().integer(name);
     }
 
-    /** Which protocol the client uses: Synap's own, or the published Synap protocol. */
+    /** Which protocol the client uses: Synap's own, or the hivellm/synap-compatible API. */
     default Dialect dialect() {
         return Dialect.REST;
     }
 
     /**
      * Whether a missing queue, or an offset without an event, gives an empty answer instead of an error. SDKs of the
-     * published protocol, which send commands over HTTP, expect that.
+     * hivellm/synap-compatible API, which send commands over HTTP, expect that.
      */
     default boolean answersAbsence() {
         return false;
@@ -130,7 +130,7 @@ public interface CommandCall {
         await(change, reply);
     }
 
-    /** Runs an action if the client leaves while it waits for the answer. To end its side of the connection is to leave. */
+    /** Runs an action if the client disconnects or half-closes while it waits for the reply. */
     default void whenGone(Runnable action) {}
 
     /** Whether the client's connection can receive events. If not, the client gets one answer. */

@@ -82,7 +82,7 @@ public final class CommandLoop {
         queue = transactions;
     }
 
-    /** Sets what applies the rules of namespaces. */
+    /** Sets the namespace authorizer. */
     public void guardBy(NamespaceDoor rules) {
         door = rules;
     }

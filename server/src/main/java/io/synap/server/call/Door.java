@@ -10,18 +10,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the names of the commands that may read or publish in a guarded namespace. The rights of a client that is no backend
- * exclude such names, so every other command is refused there. Confined to one event loop.
+ * Authorizes commands that read or publish in a guarded namespace. The rights of a client that is no backend exclude
+ * such names, so every other command is refused there. Confined to one event loop.
  *
- * <p>A handler calls it before it changes anything: if the backend must be asked, the handler starts again with the answer. The
- * default methods check only the client's grants.
+ * <p>A handler calls it before it changes anything: if a hook must be called, the handler is retried with its response.
+ * The default methods check only the client's grants.
  */
 public interface Door {
     /** For a server without namespaces and hooks. */
     Door OPEN = new Door() {};
 
     /**
-     * The conditions under which a client reads a room.
+     * The policy under which a client reads a room.
      *
      * @param info replaces the client's own as a member; null if it does not
      * @param from replaces the start of the subscription; null if it does not

@@ -6,7 +6,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client wants to be sure of before its write is answered. Immutable.
+ * The durability that a write must reach before it is acknowledged. Immutable.
  *
  * @param onDisk whether the write must be on disk, here and on the replicas
  * @param replicas the number of replicas that must have the write

@@ -6,7 +6,7 @@ import io.synap.protocol.operation.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The names that the groups of a cluster have answered for one reply. Confined to one thread. */
+/** The names that a scatter-gather over the shard groups has collected. Confined to one thread. */
 public final class GatheredNames {
     private static final long BYTES_MAX = 8L << 20;
 

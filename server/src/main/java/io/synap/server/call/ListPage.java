@@ -6,7 +6,7 @@ import io.synap.server.value.ValueOutput;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all paged lists have in common: the argument {@code limit}, and the result {@code {data: […], metadata: {limit, cursor}}}.
+ * Cursor pagination: the argument {@code limit}, and the result {@code {data: […], metadata: {limit, cursor}}}.
  * Stateless.
  */
 public final class ListPage {

@@ -34,10 +34,10 @@ public interface LiveConnection {
     /** How many events may be sent now, without regard to credit. */
     int eventRoom();
 
-    /** Resumes the outlet when there is space for events again. */
+    /** Resumes the sink when there is space for events again. */
     void starved(LiveOutlet outlet);
 
-    /** As {@link #starved}, for an outlet that has received credit. */
+    /** As {@link #starved}, for a sink that has received credit. */
     void later(LiveOutlet outlet);
 
     /** Sends an event; it is encoded immediately. */

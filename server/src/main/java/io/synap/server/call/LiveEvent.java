@@ -7,8 +7,8 @@ import io.synap.server.value.ValueOutput;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event for any number of subscribers. It is encoded once; the outlet adds the name of each subscription. Confined
- * to one event loop.
+ * An event for any number of subscribers. It is encoded once; the sink adds the name of each subscription. Confined to
+ * one event loop.
  */
 public abstract class LiveEvent {
     private final String type;

@@ -8,7 +8,7 @@ import io.synap.server.value.ValueOutput;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one subscription of a connection. Confined to its event loop. A connection can have thousands, so it is
+ * The event sink and credit of one subscription. Confined to its event loop. A connection can have thousands, so it is
  * small.
  */
 public final class LiveOutlet implements Outlet {

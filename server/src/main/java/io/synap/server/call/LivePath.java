@@ -33,7 +33,7 @@ public record LivePath(
         return new LivePath(Transport.SERVER_SENT_EVENTS, command, template, query, about, Dialect.REST, source);
     }
 
-    /** The same source at a path of the published Synap protocol. */
+    /** The same source at a path of the hivellm/synap-compatible API. */
     public LivePath published(String otherTemplate, String otherQuery) {
         return new LivePath(transport, command, otherTemplate, otherQuery, about, Dialect.SHORT, source);
     }

@@ -37,9 +37,7 @@ public interface LiveSubscription {
     /** @throws io.synap.server.node.ShardAwayException if it only stands for a subscription in another group */
     default void ensureHere() {}
 
-    /**
-     * Starts sending events, after the answer was written. Called again when the outlet has space after it was full.
-     */
+    /** Starts sending events, after the answer was written. Called again when the sink has space after it was full. */
     void resume();
 
     /** The client has unsubscribed or is disconnected. No event is sent afterwards; further calls do nothing. */

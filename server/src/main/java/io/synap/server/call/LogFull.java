@@ -1,7 +1,7 @@
 package io.synap.server.call;
 
 /**
- * The log has no space for what a handler is about to write. The request waits and is executed again from the start.
+ * The log has no capacity for what a handler is about to write. The request waits and is executed again from the start.
  * Without a stack trace, because it is thrown often.
  */
 public final class LogFull extends RuntimeException {

@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replies that wait for space in the log. Confined to one event loop. Their connections are not read in the meantime,
- * which bounds their number.
+ * Backpressure: replies that wait for log capacity. Confined to one event loop. Their connections are not read in the
+ * meantime, which bounds their number.
  */
 final class LogFullQueue {
     private final Access access;

@@ -28,10 +28,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A list in the order of names, such as that of the queues, while the shards are in several groups of a cluster. Each leader answers
- * the first names of its shards, and the server that was asked merges them. Immutable, thread-safe.
+ * Lists sorted names, such as those of queues, by scatter-gather over the shard groups. Each leader returns the first
+ * names of its shards, and the coordinating server merges them. Immutable, thread-safe.
  *
- * @param kind names the question to the groups
+ * @param kind the name of the RPC
  */
 public record NameList(String kind, Names names, Description description) {
 
@@ -87,7 +87,7 @@ public record NameList(String kind, Names names, Description description) {
         return names;
     }
 
-    /** Lets this group answer the others. */
+    /** Registers this group's RPC handler. */
     public void serve(GroupQuestions questions) {
         questions.onShards(kind, this::answer);
     }

@@ -30,7 +30,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/** Applies the rules of namespaces, and asks the backend where they say so. Confined to one event loop. */
+/** Applies namespace rules, and calls the hooks that they require. Confined to one event loop. */
 public final class NamespaceDoor implements Door {
     /** The calls of one command are made one after the other. */
     private static final int CALLS_MAX = 100;
@@ -198,7 +198,7 @@ public final class NamespaceDoor implements Door {
                 .put(domain == Domain.STREAM ? "room" : "channel", NameText.of(name.toArray()));
     }
 
-    /** The backend's answers for the current command. The first time it ends the handler, which starts again with them. */
+    /** The hook responses for the current command. The first call aborts the handler, which is retried with them. */
     private List<Fields> answers(Hook hook, Function<Fields, Fields> reading, Supplier<List<ObjectNode>> questions) {
         PendingReply reply = loop.current();
         CompletableFuture<List<Fields>> all = reply.answers;

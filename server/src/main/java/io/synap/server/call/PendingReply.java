@@ -36,7 +36,7 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     /** The size above which a reply usually does not fit into the buffer of the operating system. */
     public static final int LONG_BYTES = 256 * 1024;
 
-    /** When a request that waits for space in the log or for memory fails; 0 if it has not waited. */
+    /** When a request that waits for log capacity or for memory fails; 0 if it has not waited. */
     long roomDeadlineNanos;
     /** The request of a session that it answers; null if it belongs to no session. */
     @Nullable
@@ -46,7 +46,7 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
 
     long retrySeconds;
 
-    /** What the backend of the application says about the command; null if it was not asked. */
+    /** The hook responses for the command; null if no hook was called. */
     @Nullable
     CompletableFuture<List<Fields>> answers;
 
@@ -94,7 +94,7 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
         return visit;
     }
 
-    /** Sets a visit that ends with this reply; null leaves the present one open. */
+    /** Sets a hook session that ends with this reply; null leaves the present one open. */
     public final void visit(@Nullable Visit own) {
         visit = own;
     }
@@ -268,14 +268,14 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     /** Adds how many replicas have its writes. */
     protected void copies(int count) {}
 
-    /** The reply starts or stops to wait for space in the log. */
+    /** The reply starts or stops to wait for log capacity. */
     protected void awaitsRoom(boolean waits) {}
 
     /** The reply starts or stops to wait for a hook. Later commands of its connection must wait too. */
     protected void awaitsBackend(boolean waits) {}
 
     /**
-     * Lets the group that serves a shard answer instead. Nothing was changed, and what was written is discarded.
+     * Forwards the request to the group that serves a shard. Nothing was changed, and what was written is discarded.
      *
      * @return false if the transport cannot, so that the reply becomes an error
      */

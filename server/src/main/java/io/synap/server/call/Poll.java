@@ -2,7 +2,7 @@ package io.synap.server.call;
 
 import io.synap.server.value.ValueOutput;
 
-/** An answer that may have to wait for a message or an event. */
+/** A long-poll reply, which may wait for a message or an event. */
 public interface Poll {
     /**
      * Tries to answer; false if there is nothing yet, and nothing was written.

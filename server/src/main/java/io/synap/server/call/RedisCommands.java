@@ -29,11 +29,12 @@ public interface RedisCommands {
     /**
      * Executes a command that access control has admitted. A blocking command answers at once, as at its timeout.
      *
-     * @param check receives a longer reply before the write that removes its content, and throws if it cannot be delivered
-     * @return the reply in RESP3. It is complete unless the command continues in later turns of the event loop, which it never does
-     *     in a unit
+     * @param check receives a longer reply before the write that removes its content, and throws if it cannot be
+     *     delivered
+     * @return the reply in RESP3. It is complete unless the command continues in later turns of the event loop, which
+     *     it never does in a shard transaction
      * @throws SynapException if the command is refused in this turn
-     * @throws LogFull if nothing has happened, because the log has no space
+     * @throws LogFull if nothing has happened, because the log has no capacity
      */
     CompletableFuture<byte[]> execute(List<byte[]> arguments, AccessControl.Client client, Consumer<byte[]> check);
 

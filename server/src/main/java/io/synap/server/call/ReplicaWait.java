@@ -7,7 +7,7 @@ import io.synap.server.node.ReplicaGate;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A reply that waits until enough replicas have its write, or until its time is over. Confined to its event loop. */
+/** A reply that waits until enough replicas acknowledge its write, or until its timeout. Confined to its event loop. */
 final class ReplicaWait {
     private final ReplicaGate gate;
     private final PendingReply reply;

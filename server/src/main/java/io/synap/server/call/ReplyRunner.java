@@ -29,9 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Controls each reply from its handler until it is sent: it waits for space in the log (see {@link LogFullQueue}),
- * writes slices, waits for messages and events, and waits for the disk. Every exception becomes an error reply.
- * Confined to one event loop.
+ * Controls each reply from its handler until it is sent: it waits for log capacity (see {@link LogFullQueue}), writes
+ * slices, waits for messages and events, and waits for the disk. Every exception becomes an error reply. Confined to
+ * one event loop.
  */
 public final class ReplyRunner {
     private static final Logger LOG = LoggerFactory.getLogger(ReplyRunner.class);
@@ -86,7 +86,7 @@ public final class ReplyRunner {
         access.within(request);
     }
 
-    /** Calls the handler; again when the log has space, if it had none. */
+    /** Calls the handler; again when the log has capacity, if it had none. */
     public void run(PendingReply reply) {
         reply.reset();
         tick();
@@ -186,7 +186,7 @@ public final class ReplyRunner {
         return Objects.requireNonNull(running);
     }
 
-    /** Lets another group answer; false if that is impossible. The reply is an error then. */
+    /** Forwards the request to another group; false if that is impossible. The reply is an error then. */
     private boolean passOn(PendingReply reply, ShardAwayException away) {
         SynapException refusal = access.refusalToRepeat(away.shard());
         if (refusal != null) {
@@ -344,7 +344,7 @@ public final class ReplyRunner {
         return true;
     }
 
-    /** The log has space. What was found before may be gone; then the answer is empty. */
+    /** The log has capacity. What was found before may be gone; then the answer is empty. */
     private void resumePoll(PendingReply reply, Poll poll) {
         if (reply.isGone()) {
             reply.abandon();
@@ -400,11 +400,10 @@ public final class ReplyRunner {
     }
 
     /**
-     * Lets a reply wait for space in the log; false if that is impossible or takes too long. The reply is an error
-     * then.
+     * Lets a reply wait for log capacity; false if that is impossible or takes too long. The reply is an error then.
      */
     private boolean waits(PendingReply reply, Consumer<PendingReply> resume) {
-        // A failed log never has space again.
+        // A failed log never has capacity again.
         if (node.failure() != null) {
             reply.fail(ErrorCode.STORAGE_FAILED, ErrorCode.STORAGE_FAILED.message());
             return false;

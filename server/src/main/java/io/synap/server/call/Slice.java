@@ -2,7 +2,7 @@ package io.synap.server.call;
 
 import io.synap.server.value.ValueOutput;
 
-/** Writes a part of a long answer, of limited size; returns whether it was the last one. */
+/** Writes one bounded slice of a long reply; returns whether it was the last one. */
 public interface Slice {
     boolean write(ValueOutput out);
 

@@ -2,7 +2,7 @@ package io.synap.server.call;
 
 import io.synap.server.value.Fields;
 
-/** The commands about the subscriptions of a connection. Stateless. */
+/** Handlers for the subscription commands of a connection. Stateless. */
 public final class SubscriptionCommands {
     public void register(CommandRegistry registry) {
         registry.add("subscription.close", Closing::close)

@@ -2,7 +2,7 @@ package io.synap.server.cli;
 
 import java.util.List;
 
-/** The functions of the operating system that every server calls. Stateless. */
+/** Preloads the native functions that every server calls. Stateless. */
 final class NativeFunctions {
     /** Each links its functions when it is initialized, and needs no other class of the server for that. */
     private static final List<String> CLASSES = List.of(

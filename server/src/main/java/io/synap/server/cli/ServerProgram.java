@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** The program {@code synap server} without the parser of command lines, which takes longer to load than the settings. */
+/** Runs {@code synap server} without the command-line parser, which loads more slowly than the settings. */
 public final class ServerProgram {
     private ServerProgram() {}
 

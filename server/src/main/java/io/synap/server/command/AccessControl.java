@@ -29,7 +29,7 @@ public final class AccessControl {
 
     /** Who sends a command. */
     public interface Client {
-        /** The number of the connection in the list of all; 0 for a client in the server's process. */
+        /** The number of the connection in the client list; 0 for a client in the server's process. */
         long clientId();
 
         /** Who the client is. */
@@ -38,7 +38,7 @@ public final class AccessControl {
         /** Its connection. */
         ConnectedClient who();
 
-        /** Whether a member of a cluster may answer it with data that can be older than the leader's. */
+        /** Whether the client accepts stale reads from a follower. */
         default boolean acceptsOlderData() {
             return false;
         }
@@ -64,7 +64,7 @@ public final class AccessControl {
         this.rules = List.copyOf(rules);
     }
 
-    /** Finds out who a client is. */
+    /** Authenticates clients. */
     public Authenticator authenticator() {
         return authenticator;
     }

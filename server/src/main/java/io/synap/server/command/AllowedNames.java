@@ -10,8 +10,8 @@ import io.synap.server.value.NativeText;
 import java.util.function.Predicate;
 
 /**
- * The names that a client may use in a command. Every handler checks a name when it reads it, and leaves out others from
- * lists. Immutable, thread-safe.
+ * The resource names that a client may use in a command. Every handler checks a name when it reads it, and leaves out
+ * others from lists. Immutable, thread-safe.
  */
 public final class AllowedNames {
     /** Every name. */

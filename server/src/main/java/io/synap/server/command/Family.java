@@ -2,7 +2,7 @@ package io.synap.server.command;
 
 import io.synap.server.security.Domain;
 
-/** What a command is about. */
+/** The family of a command. */
 public enum Family {
     /** Values under keys. */
     KV("string", "@string", Domain.KV),

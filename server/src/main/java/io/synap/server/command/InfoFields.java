@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** The fields in the server's description that are about all keys or all channels. Stateless. */
+/** Filters the INFO fields that cover all keys or all channels. Stateless. */
 public final class InfoFields {
     private static final Map<String, Domain> DOMAINS = Map.ofEntries(
             Map.entry("keys", Domain.KV),

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Decides which commands the leader of a cluster executes for the other members. Stateless. */
+/** Decides which commands a follower forwards to the leader. Stateless. */
 public final class LeaderCommands {
     /** They carry other commands, which are not known yet, or are about accounts, which the leader knows first, or about custom metrics, which its rules read. */
     private static final Set<String> OTHERS = Stream.concat(
@@ -28,8 +28,8 @@ public final class LeaderCommands {
     private LeaderCommands() {}
 
     /**
-     * Whether this node passes a command on. The others are about the node itself, or the client accepts older data; a client
-     * in this process always does.
+     * Whether this node forwards a command. The others are about the node itself, or the client accepts stale reads; a
+     * client in this process always does.
      */
     public static boolean isForLeader(Node node, CommandSpec command, AccessControl.Client client) {
         Leadership leadership = node.leadership();
@@ -52,12 +52,12 @@ public final class LeaderCommands {
         return !mayBeOlder;
     }
 
-    /** Whether a member that hears no leader answers it, if the client accepts older data. */
+    /** Whether a member that hears no leader answers it, if the client accepts stale reads. */
     public static boolean isSignIn(CommandSpec command) {
         return SIGN_IN.contains(command.name());
     }
 
-    /** Whether this node passes on those commands of a client that only the leader can execute. */
+    /** Whether this node forwards those commands of a client that only the leader can execute. */
     public static boolean passesOn(Node node, AccessControl.Client client) {
         return node.leadership() != null
                 && node.isBehindLeader()

@@ -10,8 +10,8 @@ import io.synap.server.security.ConnectedClient;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses the commands of clients that send too many. Thread-safe. Counted together are the connections with the same API key or
- * user, and else those from the same address.
+ * Applies the rate limits. Thread-safe. Counted together are the connections with the same API key or user, and else
+ * those from the same address.
  */
 public final class QuotaRule implements AccessControl.Rule {
     /** A network of IPv6 that is given to one customer has 64 bits: four groups of the address. */

@@ -1,6 +1,6 @@
 package io.synap.server.command;
 
-/** What a name in a command's arguments stands for. */
+/** The kind of resource that a command argument names. */
 public enum Resource {
     KEY,
     QUEUE,

@@ -8,10 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/**
- * The fields of a JSON object or of a query: said once for the check and for the documentation.
- * Thread-safe, immutable.
- */
+/** The schema of a JSON object or a query string, for validation and documentation. Thread-safe, immutable. */
 public final class Shape {
     public static final Shape NONE = new Shape(List.of());
 

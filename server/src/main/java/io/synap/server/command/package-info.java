@@ -1,4 +1,4 @@
-/** What can be asked of a node, by any transport: each command described once. */
+/** The command catalogue and access control, shared by all transports. */
 @NullMarked
 package io.synap.server.command;
 

@@ -85,7 +85,7 @@ final class EmbeddedConnection implements LiveConnection {
 
     @Override
     public void starved(LiveOutlet outlet) {
-        throw new IllegalStateException("there is always room");
+        throw new IllegalStateException("there is always capacity");
     }
 
     @Override

@@ -47,7 +47,7 @@ final class EmbeddedLoop {
     private final CommandLoop commands;
     private final int subscriptionsMax;
     private final Set<EmbeddedCall> pending = new LinkedHashSet<>();
-    /** Calls that wait because earlier ones wait for room in the log. */
+    /** Calls that wait because earlier ones wait for log capacity. */
     private final ArrayDeque<EmbeddedCall> held = new ArrayDeque<>();
 
     private int awaitingRoom;
@@ -280,7 +280,7 @@ final class EmbeddedLoop {
         }
     }
 
-    /** A call starts or stops waiting for room in the log. Later calls wait too. */
+    /** A call starts or stops waiting for log capacity. Later calls wait too. */
     void awaitsRoom(boolean waits) {
         awaitingRoom += waits ? 1 : -1;
         if (awaitingRoom == 0 && !held.isEmpty()) {

@@ -6,7 +6,7 @@ import io.synap.client.wire.Value;
 import io.synap.server.value.Fields;
 import java.util.Optional;
 
-/** The call that opens a feed. Confined to its loop. */
+/** The call that opens an embedded subscription. Confined to its loop. */
 final class FeedCall extends EmbeddedCall {
     private final Call<Value> call;
     private final EmbeddedFeed feed;

@@ -20,7 +20,7 @@ import io.synap.server.stream.StreamLimits;
 import io.synap.server.topic.TopicLimits;
 
 /**
- * What the commands of all families work on, shared by all event loops and transports. Thread-safe.
+ * The dependencies of all command handlers, shared by all event loops and transports. Thread-safe.
  *
  * @param control decides who may execute what
  * @param limits what one command may ask for

@@ -31,7 +31,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Calls the backend of the application. Confined to one event loop, on which all results complete. */
+/**
+ * The HTTP client for hooks to the application's backend. Confined to one event loop, on which all results complete.
+ */
 public final class Backend {
     private static final Logger LOG = LoggerFactory.getLogger(Backend.class);
     private static final RequestMemory MEMORY = RequestMemory.OF_PROCESS;
@@ -82,7 +84,7 @@ public final class Backend {
     }
 
     /**
-     * Asks whether a client may do something.
+     * Calls a hook to authorize a client's action.
      *
      * @param reading reads an answer that allows it, and throws if that is not valid
      * @return fails with HOOK_REFUSED or HOOK_FAILED

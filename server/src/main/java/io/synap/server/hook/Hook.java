@@ -2,7 +2,7 @@ package io.synap.server.hook;
 
 import java.util.Locale;
 
-/** The occasions on which the backend is called. */
+/** The types of hook. */
 public enum Hook {
     CONNECT,
     SUBSCRIBE,

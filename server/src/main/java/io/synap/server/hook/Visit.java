@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A connection or a single request, as the backend knows it. Confined to its event loop. */
+/** The hook state of a connection or of a single request. Confined to its event loop. */
 public final class Visit {
     private static final int INFO_BYTES_MAX = 1024;
 
@@ -75,7 +75,7 @@ public final class Visit {
                 backend, client, settings.onConnect() && !transport.equals("http") ? State.NEW : State.SETTLED);
     }
 
-    /** The visit as a header for another group of the cluster, which calls no connect or disconnect hook for it. */
+    /** The hook session as a header for another shard group, which calls no connect or disconnect hook for it. */
     public String passOn() {
         ObjectNode all = JsonNodeFactory.instance.objectNode().set("client", client);
         if (welcome != null) {

@@ -7,7 +7,7 @@ import java.time.Clock;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A client that the backend has named or limited. It is never a backend itself. Thread-safe. */
+/** A client identity that the connect hook has set or restricted. It is never a backend itself. Thread-safe. */
 final class Visitor implements Identity {
     private record Known(Rights most, Rights rights) {}
 

@@ -11,7 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An answer that allows a connection. Immutable.
+ * A connect hook response that allows the connection. Immutable.
  *
  * @param user null if the client stays who it is
  * @param grants null if the backend does not limit the client

@@ -4,7 +4,7 @@ import io.synap.server.call.account.AccountFamily;
 import io.synap.server.command.Shape;
 import java.util.List;
 
-/** The routes of the commands on accounts, which are those of the published Synap protocol and more. Stateless. */
+/** The routes of the commands on accounts, which are those of the hivellm/synap-compatible API and more. Stateless. */
 final class AccountRoutes {
     private static final String USERS = "/auth/users";
     private static final String USER = USERS + "/{username}";

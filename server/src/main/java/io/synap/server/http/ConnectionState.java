@@ -21,8 +21,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one connection. Written by its event loop; other threads may read it for reports and see slightly old
- * values.
+ * The state of one HTTP connection. Written by its event loop; other threads may read it for reports and see slightly
+ * old values.
  */
 class ConnectionState extends HalfCloseHandler implements ListedConnection {
     enum Phase {
@@ -142,7 +142,7 @@ class ConnectionState extends HalfCloseHandler implements ListedConnection {
         return sender;
     }
 
-    /** Sets whether another member of the cluster passes on the next request. */
+    /** Sets whether another member of the cluster forwards the next request. */
     void fromMember(boolean passesOn) {
         fromMember = passesOn;
     }
@@ -152,7 +152,7 @@ class ConnectionState extends HalfCloseHandler implements ListedConnection {
         return isPassedOn;
     }
 
-    /** Whether another member of the cluster has passed on the last request. */
+    /** Whether another member of the cluster has forwarded the last request. */
     boolean isFromMember() {
         return fromMember;
     }
@@ -310,7 +310,7 @@ class ConnectionState extends HalfCloseHandler implements ListedConnection {
         enter(Phase.BODY, now);
     }
 
-    /** The answer of another server to this request is passed on. It is broken off if the client stops reading. */
+    /** The answer of another server to this request is forwarded. It is aborted if the client stops reading. */
     final void watch(HttpServerRequest request) {
         watched = request;
         sinceNanos = System.nanoTime();

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
- * The connections of one event loop and their time limits. Confined to its event loop, except for the list of all
+ * The HTTP connections of one event loop and their timeouts. Confined to its event loop, except for the list of all
  * connections, which the loops share.
  *
  * <p>Netty does not count a client as idle that sends a byte now and then, so the limits are checked here: from opening

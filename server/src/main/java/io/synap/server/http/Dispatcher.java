@@ -101,7 +101,7 @@ final class Dispatcher {
         out.clear();
         KeepAlive.follow(exchange);
         if (exchange.connection.isFromMember() && isUpgrade(exchange, request.method())) {
-            // The other member has passed on the whole connection, so it must not be used again after a refusal.
+            // The other member has forwarded the whole connection, so it must not be used again after a refusal.
             closeWhenSent(exchange);
         }
         ErrorCode tooLong = InvalidRequests.tooLong(request, limits);

@@ -122,7 +122,7 @@ final class EdgeRecorder {
         }
     }
 
-    /** For a request that is passed on and has not come from a trusted proxy: the leader trusts this member. */
+    /** For a request that is forwarded and has not come from a trusted proxy: the leader trusts this member. */
     void removeGeoHeaders(MultiMap headers) {
         geoHeaders.forEach(headers::remove);
     }

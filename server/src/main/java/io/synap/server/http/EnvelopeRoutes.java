@@ -19,9 +19,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * {@code POST /api/v1/command}: {@code {command, request_id, payload}} is answered by {@code {success, request_id,
- * payload, error, code}}, with status 200 even if the command fails. Confined to one event loop. Fields that a command
- * does not read are accepted, because SDKs of the published protocol send more; the answer lists them.
+ * {@code POST /api/v1/command}: {@code {command, request_id, payload}} is answered by
+ * {@code {success, request_id, payload, error, code}}, with status 200 even if the command fails. Confined to one event
+ * loop. Fields that a command does not read are accepted, because SDKs of the hivellm/synap-compatible API send more;
+ * the answer lists them.
  */
 public final class EnvelopeRoutes {
     private final CommandLoop commands;

@@ -3,7 +3,7 @@ package io.synap.server.http;
 import io.vertx.core.buffer.Buffer;
 import java.util.zip.CRC32C;
 
-/** A body that is the same for all requests. It is compressed once, and not sent to a client that has it. Immutable. */
+/** A static response body. It is compressed once, and not sent to a client that has it. Immutable. */
 final class FixedBody {
     private final CharSequence type;
     private final byte[] plain;

@@ -14,7 +14,7 @@ import io.vertx.core.http.WebSocketConnectOptions;
 import io.vertx.core.net.ClientSSLOptions;
 import org.jspecify.annotations.Nullable;
 
-/** Opens WebSockets to the leaders of other groups, in the name of clients. Confined to one event loop. */
+/** Opens WebSockets to the leaders of other shard groups, on behalf of clients. Confined to one event loop. */
 public final class GroupSockets {
 
     /** Replies and events have their limits in the group that sends them. */

@@ -41,16 +41,16 @@ public final class HeaderNames {
     static final CharSequence FORWARDED_FOR = HttpHeaders.createOptimized("x-forwarded-for");
     static final CharSequence FORWARDED_PROTO = HttpHeaders.createOptimized("x-forwarded-proto");
     static final CharSequence FORWARDED_HOST = HttpHeaders.createOptimized("x-forwarded-host");
-    /** The pass of a member of the cluster that passes on a request. */
+    /** The token of a cluster member that forwards a request. */
     static final CharSequence MEMBER = HttpHeaders.createOptimized("x-synap-member");
 
-    /** Whether a request was passed on by two members, so that it must not be passed on again. */
+    /** Whether a request was forwarded by two members, so that it must not be forwarded again. */
     static final CharSequence PASSED_ON_TWICE = HttpHeaders.createOptimized("x-synap-member-again");
 
-    /** How often a request was passed on from one group to another one. */
+    /** How often a request was forwarded from one group to another one. */
     static final CharSequence GROUPS_PASSED = HttpHeaders.createOptimized("x-synap-groups-passed");
 
-    /** How long a request has waited for messages in the groups that have passed it on. */
+    /** How long a request has waited for messages in the groups that have forwarded it. */
     static final CharSequence WAITED_MILLIS = HttpHeaders.createOptimized("x-synap-waited-ms");
 
     /** Marks a WebSocket that another group has opened for one of its clients. */

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** One event loop of the HTTP server. Confined to it. */
+/** The verticle of the HTTP server on one event loop. Confined to it. */
 final class HttpLoop extends VerticleBase {
     private static final long SWEEP_MILLIS = 250;
     /** Requests that a client can send at the same time on one connection with HTTP/2. */
@@ -115,11 +115,11 @@ final class HttpLoop extends VerticleBase {
         options.setInitialSettings(new Http2Settings()
                 .setMaxConcurrentStreams(STREAMS_MAX)
                 .setInitialWindowSize(WINDOW_BYTES)
-                // Twice the limits, so that InvalidRequests can refuse a request before Netty does.
+                // Twice the limits, so that InvalidRequestClassifier can refuse a request before Netty does.
                 .setMaxHeaderListSize(2L * (limits.headerBytesMax() + limits.uriBytesMax())));
         options.setHttp2ConnectionWindowSize(2 * WINDOW_BYTES);
-        // From the server's last byte of the handshake to the client's first frame; Connections limits the time after
-        // it.
+        // From the server's last byte of the handshake to the client's first frame; HttpConnectionTracker limits the
+        // time after it.
         options.setWriteIdleTimeout((int) limits.headerTimeoutMillis());
     }
 

@@ -9,7 +9,7 @@ import io.vertx.core.http.HttpVersion;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the errors of requests that are invalid or too long. Thread-safe. */
+/** Maps invalid or oversized requests to error codes. Thread-safe. */
 final class InvalidRequests {
     private InvalidRequests() {}
 

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 final class KeepAlive {
     private KeepAlive() {}
 
-    /** Called before a request is executed or passed on. */
+    /** Called before a request is executed or forwarded. */
     static void follow(Exchange exchange) {
         HttpServerResponse response = exchange.request().response();
         if (exchange.request().version() == HttpVersion.HTTP_1_0) {

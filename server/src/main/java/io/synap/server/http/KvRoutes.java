@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The routes of the key-value commands: REST and the short routes of the published Synap protocol. Stateless. In REST the
- * key is percent-decoded and can have any bytes; only the envelope can name the empty key.
+ * The routes of the key-value commands: REST and the hivellm/synap-compatible routes. Stateless. In REST the key is
+ * percent-decoded and can have any bytes; only the envelope can name the empty key.
  */
 final class KvRoutes {
     private static final String KEYS = "/api/v1/kv";

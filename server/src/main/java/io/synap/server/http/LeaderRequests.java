@@ -43,8 +43,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes on requests from a member of a cluster to its leader, and the answers to the clients. Confined to one event loop. The
- * member has found the route and checked the page that asks; everything else is for the leader to check.
+ * Forwards HTTP requests from a follower to its leader, and the responses to the clients. Confined to one event loop.
+ * The follower has matched the route and checked the origin; the leader checks everything else.
  */
 final class LeaderRequests {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderRequests.class);
@@ -53,7 +53,7 @@ final class LeaderRequests {
     /** Each group knows where it has sent a shard, so a request follows these moves. */
     private static final int GROUPS_PASSED_MAX = 4;
 
-    /** They are about one connection (RFC 9110, section 7.6.1), or are written again. */
+    /** They are hop-by-hop headers (RFC 9110, section 7.6.1), or are written again. */
     private static final Set<String> NOT_PASSED_ON = Set.of(
             "connection",
             "keep-alive",
@@ -144,7 +144,7 @@ final class LeaderRequests {
     }
 
     /**
-     * Passes on a request whose body was read, or is a stream that nobody has opened, to the group that serves a shard.
+     * Forwards a request whose body was read, or is a stream that nobody has opened, to the group that serves a shard.
      *
      * @param here executes the request on this node, if the shard has come back
      * @return false if it has gone from group to group too often, or if a part of its answer was sent
@@ -459,8 +459,8 @@ final class LeaderRequests {
     }
 
     /**
-     * Passes on a whole connection, whose request opens a WebSocket. If the leader refuses it, it closes the connection after its
-     * answer.
+     * Forwards a whole connection, whose request opens a WebSocket. If the leader refuses it, it closes the connection
+     * after its answer.
      */
     private void connect(Exchange exchange, Server leader, RequestOptions options, NetSocket socket) {
         if (exchange.request().response().closed()) {

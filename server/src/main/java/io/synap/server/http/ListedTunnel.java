@@ -3,7 +3,7 @@ package io.synap.server.http;
 import io.synap.server.relay.Tunnel;
 import java.util.Map;
 
-/** A WebSocket that another member of the cluster serves, in the list of connections. Thread-safe. */
+/** The client list entry of a WebSocket that is tunnelled to another member. Thread-safe. */
 record ListedTunnel(Tunnel tunnel, Upgrade upgrade) implements UpgradedConnection {
     @Override
     public void disconnect() {

@@ -9,7 +9,7 @@ import io.synap.server.node.Access;
 import io.synap.server.value.NativeText;
 import java.util.Objects;
 
-/** The steps before a request becomes a connection with a subscription. Stateless. */
+/** The checks before an HTTP request becomes a subscription. Stateless. */
 public final class LiveRequests {
     private LiveRequests() {}
 
@@ -40,7 +40,10 @@ public final class LiveRequests {
                 && !exchange.identity().hasAccount();
     }
 
-    /** Starts the visit of a request for server-sent events, and calls the connect hook as {@link NamespaceDoor#connect} does. */
+    /**
+     * Starts the hook session of a request for server-sent events, and calls the connect hook as
+     * {@link NamespaceDoor#connect} does.
+     */
     public static void connect(Exchange exchange, LivePath path) {
         Backend backend = exchange.dispatcher.commands().backend();
         if (backend == null) {

@@ -151,7 +151,7 @@ public final class OriginGuard {
     }
 
     /**
-     * Whether a host is this server, or that of an allowed page, whose proxy passes it on. With the page the port counts
+     * Whether a host is this server, or that of an allowed page, whose proxy forwards it. With the page the port counts
      * too, because another host of the network could use its name.
      */
     private boolean isOurs(@Nullable String host) {

@@ -6,10 +6,10 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
 
 /**
- * Lets a request of HTTP/1 wait for the replies before it. Stateless; called on the event loop of the connection.
+ * Applies backpressure to pipelined HTTP/1 requests. Stateless; called on the event loop of the connection.
  *
- * <p>Vert.x starts the next request within the call that ends a reply, however much the client has left unread. It stops reading only
- * while a request has no reply. So a request that waits here limits the memory of its connection.
+ * <p>Vert.x starts the next request within the call that ends a reply, however much the client has left unread. It
+ * stops reading only while a request has no reply. So a request that waits here limits the memory of its connection.
  */
 final class Pipelining {
     private Pipelining() {}

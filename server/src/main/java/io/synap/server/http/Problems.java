@@ -9,7 +9,7 @@ import io.synap.server.value.JsonOutput;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
-/** Writes errors as RFC 9457 problems, and in the form of the published Synap protocol. Thread-safe. */
+/** Writes errors as RFC 9457 problems, and in the form of the hivellm/synap-compatible API. Thread-safe. */
 final class Problems {
     private static final String TYPE_PREFIX = "urn:synap:error:";
 

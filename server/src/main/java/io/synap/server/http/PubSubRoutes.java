@@ -33,7 +33,7 @@ final class PubSubRoutes {
         return routes;
     }
 
-    /** The short routes of the published Synap protocol. */
+    /** The hivellm/synap-compatible routes. */
     private static List<Route> unprefixed() {
         return List.of(
                 Route.post("/pubsub/{topic}/publish").command("pubsub.publish", "Publish a message."),

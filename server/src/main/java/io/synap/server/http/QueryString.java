@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The query of a URI. Immutable. A name without a value has an empty one; a name may occur once, unless it ends with {@code []}: then its values are joined by NUL. */
 public final class QueryString implements Parameters {
-    /** The parameter of a client that accepts older data from a member of a cluster. */
+    /** The parameter of a client that accepts stale reads from a member of a cluster. */
     static final String STALE = "stale";
 
     private static final int PARAMETERS_MAX = 64;

@@ -6,7 +6,7 @@ import io.synap.server.queue.MessageField;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The routes of the commands on queues: REST and the short routes of the published Synap protocol. Stateless. */
+/** The routes of the commands on queues: REST and the hivellm/synap-compatible routes. Stateless. */
 final class QueueRoutes {
     private static final String ALL = "/api/v1/queues";
     private static final String QUEUE = ALL + "/{queue}";
@@ -172,7 +172,7 @@ final class QueueRoutes {
                         .answers("stopped:boolean"));
     }
 
-    /** The short routes of the published Synap protocol. */
+    /** The hivellm/synap-compatible routes. */
     private static List<Route> unprefixed(QueueFamily queues) {
         return List.of(
                 Route.get("/queue/list").command("queue.list", "List the names of queues."),

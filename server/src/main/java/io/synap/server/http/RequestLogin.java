@@ -15,12 +15,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out who sends a request, by its header {@code Authorization}: a bearer's API key or token, or a user's name and
+ * Authenticates a request by its header {@code Authorization}: a bearer's API key or token, or a user's name and
  * password. Confined to one event loop.
  *
- * <p>A page cannot set that header for server-sent events and WebSockets. Their requests can have a token in the parameter
- * {@code access_token}, or a WebSocket offers the subprotocol {@code synap.token.} with the token after it. Keys are refused
- * there, because addresses end up in logs and histories.
+ * <p>A page cannot set that header for server-sent events and WebSockets. Their requests can have a token in the
+ * parameter {@code access_token}, or a WebSocket offers the subprotocol {@code synap.token.} with the token after it.
+ * Keys are refused there, because addresses end up in logs and histories.
  */
 final class RequestLogin {
     private static final String BEARER = "bearer ";

@@ -16,10 +16,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * A command whose reply has another form than its result. Confined to its event loop, except for {@link #rewrite}.
+ * A command whose result is transformed into another reply format. Confined to its event loop, except for
+ * {@link #rewrite}.
  *
- * <p>The command runs and waits like any other. A worker thread then turns its result into the reply, which is sent when the
- * result is as durable as required.
+ * <p>The command runs and waits like any other. A worker thread then turns its result into the reply, which is sent
+ * when the result is as durable as required.
  */
 public abstract class RewrittenCall extends ExchangeCall {
     private static final RequestMemory MEMORY = RequestMemory.OF_PROCESS;

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** A command that was sent to a route. */
+/** A command that arrived at a REST route. */
 final class RouteCall extends ExchangeCall {
     /** @param first the position of the command's first name among the variable parts */
     RouteCall(Exchange exchange, int first) {

@@ -4,8 +4,8 @@ import io.synap.server.call.CommandHandler;
 
 /**
  * Answers the requests of one route, on the event loop that read them: writes the reply into the exchange, throws an
- * exception, or defers. It may be called again from the start if the log had no space, so it checks for space before it
- * changes anything.
+ * exception, or defers. It may be called again from the start if the log had no capacity, so it checks for space before
+ * it changes anything.
  */
 public interface RouteHandler {
     void handle(Exchange exchange);

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * All routes of an event loop. Immutable; finding a route allocates nothing.
  *
- * <p>A literal segment takes precedence over a variable one. Routes of REST take precedence over those of the published
- * protocol: {@code GET /api/v1/kv/stats} reads the key named "stats", so every key can be read.
+ * <p>A literal segment takes precedence over a variable one. Routes of REST take precedence over those of the
+ * hivellm/synap-compatible API: {@code GET /api/v1/kv/stats} reads the key named "stats", so every key can be read.
  */
 final class RouteTable {
     /** The largest number of variable parts in one template. */

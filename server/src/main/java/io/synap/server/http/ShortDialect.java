@@ -4,13 +4,13 @@ import io.synap.server.call.Dialect;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Combines the routes of the published Synap protocol with those of REST. Stateless. */
+/** Combines the routes of the hivellm/synap-compatible API with those of REST. Stateless. */
 public final class ShortDialect {
     static final String PREFIX = "/api/v1";
 
     private ShortDialect() {}
 
-    /** Each of these routes in the form of the published protocol: as it is, and under {@code /api/v1}. */
+    /** Each of these routes in the form of the hivellm/synap-compatible API: as it is, and under {@code /api/v1}. */
     public static List<Route> of(List<Route> unprefixed) {
         List<Route> all = new ArrayList<>();
         for (Route route : unprefixed) {
@@ -21,7 +21,7 @@ public final class ShortDialect {
         return all;
     }
 
-    /** The routes of REST, and those of the published protocol whose paths are still free. */
+    /** The routes of REST, and those of the hivellm/synap-compatible API whose paths are still free. */
     public static List<Route> behind(List<Route> nouns, List<Route> shortRoutes) {
         List<Route> all = new ArrayList<>(nouns);
         for (Route route : shortRoutes) {

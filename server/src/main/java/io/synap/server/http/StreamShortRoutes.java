@@ -2,7 +2,7 @@ package io.synap.server.http;
 
 import java.util.List;
 
-/** The short routes of the published Synap protocol: {@code /stream}, also below {@code /api/v1}. Stateless. */
+/** The hivellm/synap-compatible routes: {@code /stream}, also below {@code /api/v1}. Stateless. */
 final class StreamShortRoutes {
     private static final String ROOM = "/stream/{room}";
 

@@ -3,7 +3,7 @@ package io.synap.server.http;
 import java.util.List;
 
 /**
- * The short routes of the published Synap protocol: {@code /topics} and {@code /consumer-groups}, also below {@code /api/v1}.
+ * The hivellm/synap-compatible routes: {@code /topics} and {@code /consumer-groups}, also below {@code /api/v1}.
  * Stateless.
  */
 final class TopicShortRoutes {

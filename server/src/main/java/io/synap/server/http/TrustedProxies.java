@@ -64,7 +64,7 @@ public final class TrustedProxies {
     }
 
     /**
-     * The sender of a request that a trusted proxy has passed on.
+     * The sender of a request that a trusted proxy has forwarded.
      *
      * @param proxy the address of that proxy, which is the sender if the headers name no other
      * @throws SynapException MALFORMED if the headers can be understood in more than one way, or not at all
@@ -83,7 +83,7 @@ public final class TrustedProxies {
         }
         Sender standard = sender(ForwardedHeader.parse(String.join(",", forwarded)));
         if (!addresses.isEmpty() && !standard.address.equals(sender.address)) {
-            // Most proxies write one of these headers and pass on what the client has written into the other.
+            // Most proxies write one of these headers and forward what the client has written into the other.
             throw unclear("Forwarded and X-Forwarded-For name different clients");
         }
         return new Sender(

@@ -17,7 +17,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Switches a connection from HTTP to another protocol. Confined to its event loop. It keeps no reference to the request
+ * Upgrades a connection from HTTP to another protocol. Confined to its event loop. It keeps no reference to the request
  * or to the handlers of HTTP, to save memory for each connection.
  */
 public final class Upgrade {
@@ -58,7 +58,7 @@ public final class Upgrade {
         return visit;
     }
 
-    /** Starts the visit, or continues the one of another group. It ends with the connection. */
+    /** Starts the hook session, or continues the one of another group. It ends with the connection. */
     public void visit(Backend backend, Exchange exchange) {
         String passed = GroupSockets.isLink(exchange) ? exchange.header(HeaderNames.LINK) : null;
         visit = passed == null || passed.contentEquals(HeaderNames.TRUE)
@@ -104,7 +104,7 @@ public final class Upgrade {
         var _ = context.writeAndFlush(Unpooled.wrappedBuffer(answer), context.voidPromise());
         connections.upgraded(exchange.connection, listed);
         exchange.tookOver();
-        // The decoder is removed last: it passes on the data that it has read after the request.
+        // The decoder is removed last: it forwards the data that it has read after the request.
         pipeline.remove(decoder);
         HalfCloseHandler.allow(context.channel(), false);
         if (exchange.connection.isInputEnded()) {

@@ -4,11 +4,11 @@ import io.synap.server.call.system.ListedConnection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** A connection in the list of all that has switched from HTTP to WebSocket. Thread-safe. */
+/** A connection in the client list that has switched from HTTP to WebSocket. Thread-safe. */
 public interface UpgradedConnection extends ListedConnection {
     long NANOS_PER_SECOND = 1_000_000_000;
 
-    /** The switch, which knows the client. */
+    /** The upgrade, which knows the client. */
     Upgrade upgrade();
 
     @Override

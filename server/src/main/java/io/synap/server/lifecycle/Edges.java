@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Waits for the parts of a server that start and stop on event loops. No state. */
+/** Waits for transports to start and stop on their event loops. No state. */
 final class Edges {
     private static final Logger LOG = LoggerFactory.getLogger(SynapServer.class);
     private static final long STOP_SECONDS_MAX = 20;

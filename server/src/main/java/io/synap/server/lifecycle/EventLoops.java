@@ -81,7 +81,7 @@ final class EventLoops {
     static void makeRoom(SynapConfig config) throws IOException {
         int room = room(config, 0);
         if (clients(config) > room) {
-            // The transports share the room, so it is only too small if one of them can never have its maximum.
+            // The transports share the capacity, so it is only too small if one of them can never have its maximum.
             LOG.atLevel(Math.max(httpClients(config), respClients(config)) > room ? Level.WARN : Level.INFO)
                     .log(
                             "the limit of open files (ulimit -n) and the heap (-Xmx) allow {} clients at once, over all"

@@ -28,7 +28,7 @@ import io.synap.server.shards.StateSync;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Connects the features that have no single shard with the other groups of the cluster. Thread-safe. */
+/** Connects the features that have no single shard with the other shard groups. Thread-safe. */
 record GroupWiring(
         SynapConfig config,
         Accounts accounts,
@@ -38,7 +38,7 @@ record GroupWiring(
         ClusterSettings settings,
         Libraries libraries) {
 
-    /** Before the office answers its first question. */
+    /** Called before the RPC server handles its first request. */
     void connect(GroupOffice office) {
         GroupQuestions questions = office.questions();
         Node node = questions.node();

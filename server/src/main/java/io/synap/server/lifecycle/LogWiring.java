@@ -33,8 +33,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins log analysis with the server. Thread-safe. The analysis has an edge of its own, so its calls neither count in the
- * metrics of commands nor hold up other clients in the process.
+ * Joins log analysis with the server. Thread-safe. The analysis has an embedded endpoint of its own, so its calls
+ * neither count in the metrics of commands nor hold up other clients in the process.
  */
 public final class LogWiring implements AutoCloseable {
     private static final int SUBSCRIPTIONS_MAX = Tails.TAILS_MAX + 1024;

@@ -66,7 +66,7 @@ final class Storage implements Stored, AutoCloseable {
     private final @Nullable Source source;
     private volatile Following following;
 
-    /** What the members of the cluster agree on; null without one. */
+    /** The replicated log; null outside a cluster. */
     private final @Nullable AgreedLog agreed;
 
     private final @Nullable Replicas replicas;
@@ -334,7 +334,7 @@ final class Storage implements Stored, AutoCloseable {
         }
     }
 
-    /** What the members of the cluster agree on; null without one. */
+    /** The replicated log; null outside a cluster. */
     @Nullable
     AgreedLog agreed() {
         return agreed;

@@ -6,7 +6,7 @@ import java.util.concurrent.CountDownLatch;
 
 /** Where the lines of a {@link LogQueue} are written. Confined to the queue's thread. */
 interface LineOutput {
-    /** How long the queue gathers lines before it passes them on. */
+    /** How long the queue batches lines before it writes them. */
     default long gatherMillis() {
         return 0;
     }

@@ -9,7 +9,7 @@ import ch.qos.logback.core.status.Status;
 import ch.qos.logback.core.status.StatusListener;
 
 /**
- * Reports problems of the log itself on standard error, because its output may be what fails. They ignore the level.
+ * Reports logging failures on standard error, because the log output may be what fails. They ignore the level.
  * Thread-safe.
  */
 final class Notices implements StatusListener {

@@ -17,10 +17,10 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * An argument of a tool. Immutable.
+ * An argument of an MCP tool. Immutable.
  *
- * @param type that of JSON Schema. An {@code array} holds strings. {@code any} is declared as a string, and also takes what a
- *     client has parsed because it looks like JSON
+ * @param type that of JSON Schema. An {@code array} holds strings. {@code any} is declared as a string, and also takes
+ *     what a client has parsed because it looks like JSON
  * @param choices the allowed strings; empty for all
  */
 record Argument(String name, String type, boolean required, String description, List<String> choices) {

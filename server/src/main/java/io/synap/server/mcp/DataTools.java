@@ -9,7 +9,7 @@ import io.synap.server.value.Fields;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The tools for keys, queues and rooms. Immutable. */
+/** The MCP tools for keys, queues and rooms. Immutable. */
 final class DataTools {
     private static final String OFFSET = "The first byte to return, from next_offset.";
     private static final String TEXT = "Text, which can be JSON.";

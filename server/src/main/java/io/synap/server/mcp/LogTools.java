@@ -15,7 +15,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.BiFunction;
 
-/** The tools for logs, the knowledge base and tickets. Immutable. */
+/** The MCP tools for logs, the knowledge base and tickets. Immutable. */
 final class LogTools {
     private static final String CURSOR = "From the answer before, with the same arguments.";
     private static final String[] LEVELS = {"trace", "debug", "info", "warn", "error", "fatal"};

@@ -7,10 +7,10 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a tool that only reads, under a URI. Immutable.
+ * An MCP resource: the result of a read-only tool under a URI. Immutable.
  *
- * @param template a URI in which whole segments such as {@code {project}} are arguments of the tool. A client can add the
- *     tool's other arguments as a query
+ * @param template a URI in which whole segments such as {@code {project}} are arguments of the tool. A client can add
+ *     the tool's other arguments as a query
  */
 record Resource(String template, String name, String description, Tool tool) {
     static final int URI_CHARS_MAX = 8192;

@@ -8,7 +8,7 @@ import io.synap.analysis.store.RedactionSettings;
 import java.util.List;
 
 /**
- * What one call of a tool was given. Thread-safe, because nothing changes its arguments.
+ * The input of one tool call. Thread-safe, because nothing changes its arguments.
  *
  * @param arguments checked, and without {@code tier}
  * @param serverUrl the scheme and the host by which the client has reached the server, without a slash at the end

@@ -8,10 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The calls of tools that wait for a message, on all event loops; at most as many as the node lets wait. Thread-safe.
+ * The tool calls that long-poll for a message, on all event loops; at most as many as the node lets wait. Thread-safe.
  *
- * <p>There are no sessions, so two clients of one account can use the same id. A cancelled call therefore gets the answer of one
- * whose time is over, which is correct for both.
+ * <p>There are no sessions, so two clients of one account can use the same id. A cancelled call therefore gets the
+ * answer of one whose time is over, which is correct for both.
  */
 public final class ToolWaits {
     private record Caller(String account, String user, JsonNode id) {

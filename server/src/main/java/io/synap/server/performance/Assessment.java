@@ -146,7 +146,7 @@ final class Assessment {
         return OK;
     }
 
-    /** For rules: the server's figures, and each series of the custom metrics. */
+    /** For rules: the server's metrics, and each series of the custom metrics. */
     List<Figure> figures() {
         List<Figure> all = new ArrayList<>(judged);
         for (CustomMetrics.Metric metric : window.to().custom()) {

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The usual mean duration of each operation: from the settings, unless a client has set or captured one. Those are in one
+ * The baseline latency of each operation: from the settings, unless a client has set or captured one. Those are in one
  * record, so they survive a restart and reach replicas. Thread-safe.
  */
 final class Baselines {

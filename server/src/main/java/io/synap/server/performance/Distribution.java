@@ -2,7 +2,7 @@ package io.synap.server.performance;
 
 import java.util.Arrays;
 
-/** Values that were counted in buckets, with their sum. Immutable. */
+/** The bucket counts and the sum of a histogram. Immutable. */
 public final class Distribution {
     private final double[] bounds;
     private final long[] counts;

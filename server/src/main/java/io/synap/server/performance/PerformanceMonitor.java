@@ -349,7 +349,7 @@ public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
         try {
             CompletableFuture<T> done =
                     CompletableFuture.supplyAsync(work, thread).thenCompose(stage -> stage);
-            // The caller gets a copy, so that the place is free also if it cancels.
+            // The caller gets a copy, so that the permit is released also if it cancels.
             return done.whenComplete((_, _) -> places.release()).copy();
         } catch (RejectedExecutionException closed) {
             places.release();

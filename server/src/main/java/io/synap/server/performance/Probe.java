@@ -3,7 +3,7 @@ package io.synap.server.performance;
 import java.util.List;
 import java.util.Map;
 
-/** What the monitor reads of a server. Thread-safe. */
+/** The source of the performance monitor's readings. Thread-safe. */
 public interface Probe {
     /** A part of a capacity; {@code maxBytes} is 0 if there is none. */
     record Space(long usedBytes, long maxBytes) {

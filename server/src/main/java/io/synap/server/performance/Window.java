@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What has happened between two samples. Immutable. */
+/** The counter deltas between two samples. Immutable. */
 record Window(Sample from, Sample to) {
     /** The server and the custom metrics at one moment. */
     record Sample(long millis, Probe.Reading server, List<CustomMetrics.Metric> custom) {

@@ -10,7 +10,7 @@ import java.util.TreeMap;
 
 /** Stacks with their weights, merged from the root. The first frame of a stack is its thread. Confined to one thread. */
 final class CallTree {
-    /** Stands for the frames that had no room. */
+    /** Stands for the frames that exceed the node limit. */
     static final String OMITTED = "[omitted]";
 
     private final int nodesMax;

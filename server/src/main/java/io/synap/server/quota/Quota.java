@@ -5,7 +5,7 @@ import io.synap.server.quota.QuotaSettings.Rate;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** How many requests one client may still send. Thread-safe: all connections of the client share it. */
+/** The token buckets that rate-limit one client. Thread-safe: all connections of the client share it. */
 public final class Quota {
     private final QuotaSettings settings;
     private final Bucket general;

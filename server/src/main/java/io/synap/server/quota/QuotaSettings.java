@@ -1,7 +1,7 @@
 package io.synap.server.quota;
 
 /**
- * The quotas that each client has. Immutable.
+ * The rate limits of each client. Immutable.
  *
  * @param expensiveCost as how many requests an expensive one counts
  * @param ai the quota of requests that use an AI model

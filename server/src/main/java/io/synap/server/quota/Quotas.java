@@ -4,10 +4,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The quotas of all clients. Thread-safe. A connection keeps its quota, so that it asks here once and not for each request.
+ * The rate limiters of all clients. Thread-safe. A connection caches its limiter, to avoid a lookup per request.
  *
- * <p>A quota that is full again is like a new one, so it is forgotten. Each call looks at the quotas that were used longest ago,
- * so that there is nothing to do when no client comes.
+ * <p>A refilled limiter equals a new one, so it is evicted. Each call checks the least recently used limiters, so no
+ * background task is needed.
  */
 public final class Quotas {
     /** At about 500 bytes each. */

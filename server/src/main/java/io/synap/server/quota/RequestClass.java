@@ -1,6 +1,6 @@
 package io.synap.server.quota;
 
-/** How a request counts in the client's quota. */
+/** How a request counts against the client's rate limit. */
 public enum RequestClass {
     /** Not at all, so that health checks and metrics always work. */
     FREE,

@@ -5,10 +5,11 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out who a client is by its credentials. Thread-safe. Every method but {@link #login} is quick enough for an event
+ * Authenticates a client by its credentials. Thread-safe. Every method but {@link #login} is quick enough for an event
  * loop.
  *
- * <p>Addresses are those of clients, as text without a port. They decide whether a key may be used, and stand in the audit log.
+ * <p>Addresses are those of clients, as text without a port. They decide whether a key may be used, and stand in the
+ * audit log.
  */
 public interface Authenticator {
     /** allows everything to every client. */

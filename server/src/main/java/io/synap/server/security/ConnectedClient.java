@@ -4,7 +4,7 @@ import io.synap.server.quota.Quota;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The identity of the client of one connection. Confined to its event loop; other threads may read the identity. */
+/** The authentication state of one connection. Confined to its event loop; other threads may read the identity. */
 public final class ConnectedClient {
     private volatile String host;
     private volatile Identity identity;

@@ -3,7 +3,9 @@ package io.synap.server.security;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
-/** Who a client is. Thread-safe. What it may do changes with its account, at once and for open connections too. */
+/**
+ * The identity of a client. Thread-safe. What it may do changes with its account, at once and for open connections too.
+ */
 public interface Identity {
     /** A client that may do everything: one in the server's process, or any client of a server without authentication. */
     Identity OPEN = unrestricted();

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client may do, compiled from its grants. Immutable, thread-safe. A check allocates nothing.
+ * The effective permissions of a client, compiled from its grants. Immutable, thread-safe. A check allocates nothing.
  */
 public final class Rights {
     private static final String USER = "${user}";

@@ -1,4 +1,4 @@
-/** Who a client is and what it may do: permissions on named resources. Knows no transport and stores nothing. */
+/** Client identities and their permissions on named resources. Knows no transport and stores nothing. */
 @NullMarked
 package io.synap.server.security;
 

@@ -13,8 +13,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The payloads of events. Stateless. They have the server's own words, names of code, and numbers. The arguments of a log line,
- * the message of an exception and the labels of a custom metric can be data of users, so they are left out.
+ * The payloads of Sentry events. Stateless. They have the server's own words, names of code, and numbers. The arguments
+ * of a log line, the message of an exception and the labels of a custom metric can be data of users, so they are left
+ * out.
  */
 final class Events {
     static final String EXCEPTION = "exception";

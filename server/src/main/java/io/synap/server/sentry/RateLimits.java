@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** For how long Sentry takes no events of each category. Confined to one thread. */
+/** Sentry's rate limits for each event category. Confined to one thread. */
 final class RateLimits {
     /** The category of an event with an exception. */
     static final String ERROR = "error";

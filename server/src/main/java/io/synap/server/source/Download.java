@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** One GET for a part of a body, or one request with any method. Confined to one event loop after its start. */
+/** One outbound HTTP request: a ranged GET, or any other method. Confined to one event loop after its start. */
 final class Download {
     private static final int OK = 200;
     private static final int PARTIAL = 206;

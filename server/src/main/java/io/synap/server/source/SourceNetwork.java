@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sockets of sources. They have threads of their own, so that a flood of logs or a handshake of TLS does not hold up clients.
- * Thread-safe.
+ * The sockets of log sources. They have threads of their own, so that a flood of logs or a handshake of TLS does not
+ * hold up clients. Thread-safe.
  */
 public final class SourceNetwork implements Network, AutoCloseable {
     /** Over all sources. Each has about 16 KB of heap. */

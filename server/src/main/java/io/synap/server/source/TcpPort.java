@@ -24,7 +24,7 @@ final class TcpPort implements Network.Port {
 
     interface Limit {
         /**
-         * @return frees the place of the connection
+         * @return frees the slot of the connection
          * @throws IOException if there is none
          */
         Runnable reserve() throws IOException;

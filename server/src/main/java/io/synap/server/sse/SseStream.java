@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SseStream implements Outlet {
     private static final Logger LOG = LoggerFactory.getLogger(SseStream.class);
-    /** The estimated size of an event, to calculate how many there is room for. */
+    /** The estimated size of an event, to calculate how many there is capacity for. */
     private static final int EVENT_BYTES = 4096;
     /** Events that need no credit may exceed the limit by this factor. */
     private static final int EXCESS_FACTOR = 2;
@@ -50,7 +50,7 @@ final class SseStream implements Outlet {
     private long accountedBytes;
     /** Bytes written to the socket that it has not sent yet. */
     private long unsent;
-    /** Whether the source waits for room. */
+    /** Whether the source waits for capacity. */
     private boolean full;
 
     private boolean ending;
@@ -67,7 +67,7 @@ final class SseStream implements Outlet {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Lets the request's visit last until the stream closes. */
+    /** Lets the request's hook session last until the stream closes. */
     void keepVisit() {
         visit = exchange.visit();
         exchange.visit(null);
@@ -88,7 +88,7 @@ final class SseStream implements Outlet {
         append("connected", opened.cursor(), out.toArray());
         flush(streams.endBatch());
         if (to.closed()) {
-            // The client left while its request waited for room in the log.
+            // The client left while its request waited for log capacity.
             close();
         } else {
             resume();

@@ -1,6 +1,6 @@
 /**
  * Live subscriptions as server-sent events, over a plain GET. Reading order: {@code SseRoutes}, {@code SseStream},
- * {@code SseStreams}.
+ * {@code SseStreamRegistry}.
  */
 @NullMarked
 package io.synap.server.sse;

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Predicate;
 
 /**
- * Names that clients have chosen, as values of a label. The first names have their own value until the server stops;
- * all later ones share {@code other}, so that the number of values is limited. Thread-safe.
+ * Bounds the cardinality of a label whose values clients choose. The first names have their own value until the server
+ * stops; all later ones share {@code other}, so that the number of values is limited. Thread-safe.
  */
 public final class LabelNames {
     /** The slot that all other names share. */

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How late timers of the event loops fire: for so long, each loop was busy with other work or had no processor. Thread-safe.
+ * Event loop lag: how late timers fire because a loop was busy or had no CPU. Thread-safe.
  *
- * <p>Timers that a blocked loop has missed fire after it, each with its own delay. So a long pause counts as many delays, as
- * it would for clients.
+ * <p>Timers that a blocked loop has missed fire after it, each with its own delay. So a long pause counts as many
+ * delays, as it would for clients.
  */
 public final class LoopDelays implements MetricSource {
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

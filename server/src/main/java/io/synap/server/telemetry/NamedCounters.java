@@ -25,13 +25,13 @@ public final class NamedCounters {
         this.durations = new AtomicReferenceArray<>(places);
     }
 
-    /** The number of places, see {@link #place(long, int, int, boolean)}. */
+    /** The number of counter indexes, see {@link #place(long, int, int, boolean)}. */
     public int placeCount() {
         return durations.length();
     }
 
     /**
-     * The place where an operation on a named object is counted.
+     * The counter index of an operation on a named resource.
      *
      * @param operation number of the operation, see {@link NamedFamily#operation(String)}
      * @param exists whether the object exists; unknown names are counted together
@@ -45,7 +45,7 @@ public final class NamedCounters {
         return slots.slotOf(name, exists) * operationCount + operation;
     }
 
-    /** The place of operations on no object or on several. */
+    /** The counter index of operations on no object or on several. */
     public int place(int operation) {
         return LabelNames.OTHER * operationCount + operation;
     }

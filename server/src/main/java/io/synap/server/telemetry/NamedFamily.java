@@ -2,7 +2,7 @@ package io.synap.server.telemetry;
 
 import java.util.List;
 
-/** Kinds of objects whose operations are counted by name; each is a family of metrics. */
+/** Kinds of resources whose operations are counted by name; each is a family of metrics. */
 public enum NamedFamily {
     QUEUE(
             "queue", "queue", "queues", "create", "publish", "receive", "ack", "nack", "reject", "extend", "purge",

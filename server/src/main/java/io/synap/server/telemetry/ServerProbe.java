@@ -35,7 +35,7 @@ public final class ServerProbe implements Probe {
                 loop.execute(() -> loopThreads.add(Thread.currentThread().threadId())));
     }
 
-    /** Writes that found no room, on any transport. */
+    /** Writes that were refused for lack of capacity, on any transport. */
     private static long refused() {
         return Limit.MEMORY.count() + Limit.MESSAGES_MEMORY.count() + Limit.DISK.count();
     }

@@ -1,7 +1,7 @@
 /**
  * TLS for the listening sockets: certificates are read from PEM files, checked, and replaced while the server runs.
  *
- * <p>Read {@code Credentials} first, then {@code Certificates}.
+ * <p>Read {@code TlsKeyMaterial} first, then {@code CertificateReloader}.
  */
 @NullMarked
 package io.synap.server.tls;

@@ -2,7 +2,7 @@ package io.synap.server.value;
 
 import io.netty.buffer.ByteBuf;
 
-/** An output that keeps its bytes in memory. Confined to its owner, which can reuse it after {@link #clear}. */
+/** An encoder that keeps its bytes in memory. Confined to its owner, which can reuse it after {@link #clear}. */
 public interface EncodedOutput extends ValueOutput {
     /** Removes the content. Also releases the memory if it is unusually large. */
     void clear();

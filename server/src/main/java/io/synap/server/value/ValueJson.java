@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Input: a string is stored as its text, bytes (of clients that can send them) unchanged, any other JSON value as
  * its compact text, and {@code value_base64} as the decoded bytes. Output: UTF-8 text is written as a string, other
- * bytes as base64 in a field that says so. Where the published protocol parses stored values ({@code mget}, {@code
- * old_value}), {@link #natural} does the same.
+ * bytes as base64 in a field that says so. Where the hivellm/synap-compatible API parses stored values ({@code mget},
+ * {@code old_value}), {@link #natural} does the same.
  */
 public final class ValueJson {
     /** Numbers with at most this many characters are exact in every client. */

@@ -6,7 +6,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a result in the encoding that the client uses: exactly one value, which consists of objects, arrays and plain
+ * Encodes a result in the format that the client uses: exactly one value, which consists of objects, arrays and plain
  * values. Confined to its owner. The caller must open and close objects and arrays in order, and write the name of each
  * member before its value.
  */

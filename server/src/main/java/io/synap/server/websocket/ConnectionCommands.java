@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The commands of one connection, from the message to the replies. Confined to its event loop. */
+/** The command pipeline of one WebSocket, from message to replies. Confined to its event loop. */
 final class ConnectionCommands {
     private static final RequestMemory MEMORY = RequestMemory.OF_PROCESS;
 
@@ -239,7 +239,7 @@ final class ConnectionCommands {
         return link;
     }
 
-    /** Lets another group answer a request. */
+    /** Forwards a request to another group. */
     void passOn(RequestCall call, int shard, long shards) {
         if (others == null) {
             others = new OtherGroups(connection);
@@ -278,7 +278,7 @@ final class ConnectionCommands {
         connection.touch();
     }
 
-    /** Whether a command waits for space in the log or for a hook, and no other may overtake it. */
+    /** Whether a command waits for log capacity or for a hook, and no other may overtake it. */
     boolean isHeld() {
         return awaitingRoom || awaitingBackend > 0;
     }

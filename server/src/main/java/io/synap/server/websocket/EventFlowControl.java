@@ -59,7 +59,7 @@ final class EventFlowControl {
         return sent;
     }
 
-    /** Resumes the outlet once there is room. */
+    /** Resumes the sink once there is capacity. */
     void starved(LiveOutlet outlet) {
         ArrayDeque<LiveOutlet> queue = waiting;
         if (queue == null) {
@@ -69,7 +69,7 @@ final class EventFlowControl {
         queue.add(outlet);
     }
 
-    /** As {@link #starved}, for an outlet that has received credit. */
+    /** As {@link #starved}, for a sink that has received credit. */
     void later(LiveOutlet outlet) {
         starved(outlet);
         connection.touch();
@@ -89,8 +89,8 @@ final class EventFlowControl {
     }
 
     /**
-     * Resumes waiting subscriptions if there is room. That can happen without a change of writability: the socket sent
-     * everything at once, or other connections have released buffers.
+     * Resumes waiting subscriptions if there is capacity. That can happen without a change of writability: the socket
+     * sent everything at once, or other connections have released buffers.
      */
     void retry() {
         if (waiting != null && eventRoom() > 0) {

@@ -61,7 +61,7 @@ public interface FrameCodec {
          */
         byte[] alone(SessionId current);
 
-        /** The arguments of short commands in the published protocol, which are beside the name. */
+        /** The arguments of short commands in the hivellm/synap-compatible API, which are beside the name. */
         default Fields all() {
             return payload();
         }

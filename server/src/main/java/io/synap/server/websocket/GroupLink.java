@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A WebSocket to the leader of another group, for one client. Confined to the event loop of that client. Requests, answers and
- * events are binary messages that have the client's subprotocol inside, so none of them is parsed here. Text messages say what they
- * belong to, see {@link Ticket}. The other end is a {@link LinkEnd}.
+ * A WebSocket that forwards one client's requests to the leader of another shard group. Confined to the event loop of
+ * that client. Requests, answers and events are binary messages that have the client's subprotocol inside, so none of
+ * them is parsed here. Text messages say what they belong to, see {@link Ticket}. The other end is a {@link LinkEnd}.
  */
 final class GroupLink {
 
@@ -28,7 +28,7 @@ final class GroupLink {
     private static final int UNAUTHORIZED = 401;
     private static final long NO_ANSWER = -1;
 
-    /** The shards of the requests that are on their way; bit i is shard i. */
+    /** The shards of the requests that are in flight; bit i is shard i. */
     long busyShards;
 
     /** The shards for which the other end returns all requests. */

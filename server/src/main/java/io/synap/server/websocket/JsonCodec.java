@@ -27,7 +27,7 @@ final class JsonCodec implements FrameCodec {
 
     private final boolean keepsText;
 
-    /** @param keepsText whether requests can be passed on to another group, which needs them as they were sent */
+    /** @param keepsText whether requests can be forwarded to another group, which needs them as they were sent */
     JsonCodec(boolean keepsText) {
         this.keepsText = keepsText;
     }

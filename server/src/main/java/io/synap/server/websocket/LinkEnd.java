@@ -7,10 +7,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of a {@link GroupLink} in the group that executes its requests. Confined to its event loop.
+ * The server side of a {@link GroupLink} in the group that executes its requests. Confined to its event loop.
  *
- * <p>It returns a request that it cannot execute, and never passes it on. It then returns all later requests for the same shards
- * too, until a ticket reopens them. Otherwise one of them could overtake the first when the shard arrives.
+ * <p>It returns a request that it cannot execute, and never forwards it. It then returns all later requests for the
+ * same shards too, until a header reopens them. Otherwise one of them could overtake the first when the shard arrives.
  */
 final class LinkEnd {
 
@@ -19,7 +19,7 @@ final class LinkEnd {
     /** Those whose requests have not started. */
     private final ArrayDeque<Ticket> tickets = new ArrayDeque<>(2);
 
-    /** The numbers of the tickets that have opened subscriptions, by their names. */
+    /** The numbers of the headers that have opened subscriptions, by their names. */
     private final Map<String, Long> subscriptions = new HashMap<>();
 
     private long closedShards;
@@ -38,7 +38,7 @@ final class LinkEnd {
         return loggingIn;
     }
 
-    /** The ticket of the next request; null if that request was returned. */
+    /** The header of the next request; null if that request was returned. */
     @Nullable
     Ticket admit() {
         Ticket ticket = tickets.remove();

@@ -18,18 +18,20 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests and subscriptions of one connection whose shards other groups serve. Confined to its event loop.
+ * Forwards the requests and subscriptions of one connection to the shard groups that serve them. Confined to its event
+ * loop.
  *
- * <p>Only this end decides where a request goes, so requests cannot circle. Requests for a shard keep their order, because they
- * are on their way to one group at a time: the next one goes elsewhere, or is executed here, only when the earlier ones are answered
- * or have come back. Each request counts as a running command of the connection, which limits their number and their memory.
+ * <p>Only this end decides where a request goes, so requests cannot loop. Requests for a shard keep their order,
+ * because they are in flight to one group at a time: the next one goes elsewhere, or is executed here, only when the
+ * earlier ones are answered or have come back. Each request counts as a running command of the connection, which limits
+ * their number and their memory.
  */
 final class OtherGroups {
 
     private static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(Leadership.WAIT_MILLIS_MAX);
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(Leadership.LOOK_MILLIS);
 
-    /** A request without an answer. */
+    /** A forwarded request without a reply. */
     private static final class Passed {
         final RequestCall call;
 
@@ -221,7 +223,7 @@ final class OtherGroups {
         return link;
     }
 
-    /** Whether requests for these shards are on their way on another link than this one. */
+    /** Whether requests for these shards are in flight on another link than this one. */
     private boolean areBusy(long shards, @Nullable GroupLink except) {
         for (GroupLink each : links.values()) {
             if (each != except && (each.busyShards & shards) != 0) {
@@ -319,7 +321,7 @@ final class OtherGroups {
         }
     }
 
-    /** A link could not be opened. The next look tries again, unless the client is not known there. */
+    /** A link could not be opened. It is retried, unless the client is not known there. */
     void unreachable(GroupLink link) {
         if (link.isRefused()) {
             for (Passed each : List.copyOf(requests.values())) {

@@ -8,7 +8,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The compression that a client and the server have agreed on (RFC 7692, permessage-deflate), with the window of the
+ * The compression that a client and the server have negotiated (RFC 7692, permessage-deflate), with the window of the
  * client's messages. Confined to its event loop.
  */
 final class PerMessageDeflate {

@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
 
 /** A command that arrived in a message. Confined to its event loop. */
 final class RequestCall extends SocketCall {
-    /** How often a request can come back from other groups and be passed on again. Each time a shard has moved. */
+    /** How often a request can come back from other groups and be forwarded again. Each time a shard has moved. */
     private static final int ATTEMPTS_MAX = 100;
 
     private final FrameCodec.Request request;
     private final SessionId session;
     private final long number;
 
-    /** Null unless another group has passed the request on. */
+    /** Null unless another group has forwarded the request. */
     private final @Nullable Ticket ticket;
 
     private long waitedMillis;
@@ -40,7 +40,8 @@ final class RequestCall extends SocketCall {
 
     private Fields payload = Fields.of(null);
     /**
-     * Whether this is a short command of the published protocol: it has no reply, and an error is sent as an event.
+     * Whether this is a short command of the hivellm/synap-compatible API: it has no reply, and an error is sent as an
+     * event.
      */
     private boolean published;
 
@@ -48,7 +49,7 @@ final class RequestCall extends SocketCall {
 
     private @Nullable SynapException error;
 
-    /** An error in the format of the published protocol. */
+    /** An error in the format of the hivellm/synap-compatible API. */
     private static final class PublishedError extends LiveEvent {
         private final SynapException reason;
 
@@ -144,7 +145,7 @@ final class RequestCall extends SocketCall {
         return true;
     }
 
-    /** Answers a request that was passed on, and that no group has executed. */
+    /** Answers a request that was forwarded, and that no group has executed. */
     void refuse(ErrorCode code) {
         fail(code, code.message());
         send(0);

@@ -10,7 +10,7 @@ import io.synap.server.call.SubscriptionMetrics;
 import io.synap.server.security.ConnectedClient;
 import org.jspecify.annotations.Nullable;
 
-/** The connection between a WebSocket and its subscriptions. Confined to its event loop. */
+/** Adapts a WebSocket to its subscriptions. Confined to its event loop. */
 record SocketSubscriptions(WebSocketConnection connection) implements LiveConnection {
     @Override
     public EventExecutor executor() {

@@ -16,9 +16,9 @@ record Ticket(long number, long shards, long reopened, long waitedMillis, String
     /** For the command with which the client has logged in. It has its answer already. */
     static final Ticket LOGIN = new Ticket(0, 0, 0, 0, "");
 
-    /** The text messages in the other direction: one letter, the number of a ticket, and a shard or 0. */
+    /** The text messages in the other direction: one letter, the number of a request, and a shard or 0. */
     enum Mark {
-        /** The next binary message is the answer. A binary message without a mark is an event. */
+        /** The next binary message is the answer. A binary message without a header is an event. */
         ANSWER,
         /** The request was not executed, because that shard is not served there. */
         RETURNED,

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 final class WebSocketConnection extends ChannelInboundHandlerAdapter implements FrameReader.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketConnection.class);
 
-    /** What another group can add to a message when it passes it on. */
+    /** What another group can add to a message when it forwards it. */
     private static final int SESSION_BYTES_MAX = 32;
 
     private final WebSockets loop;
@@ -391,7 +391,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
     // Closing.
 
-    /** Closes the connection because the server stops. A deposed leader cannot send what waits for a majority. */
+    /** Closes the connection because the server stops. A former leader cannot send what waits for a majority. */
     void stop() {
         close(CloseCode.GOING_AWAY, "the server stops");
         if (loop.isDeposed() && output.awaitsLog()) {

@@ -193,7 +193,7 @@ final class WebSocketOutput {
     private ByteBuf compress(ByteBuf content) {
         PerMessageDeflate agreed = deflation;
         if (agreed == null) {
-            throw new IllegalStateException("no compression was agreed on");
+            throw new IllegalStateException("no compression was negotiated");
         }
         ByteBuf compressed = context.alloc().heapBuffer(content.readableBytes() / 4 + 64);
         agreed.deflate(

@@ -174,7 +174,7 @@ public final class WebSockets implements LiveTransport {
         return loop.node().synced();
     }
 
-    /** Whether this server does not lead its cluster any more, so that the log will not be synced any further. */
+    /** Whether this server has stepped down as leader, so that the log will not be synced any further. */
     boolean isDeposed() {
         return loop.node().role() == Role.LOADING;
     }

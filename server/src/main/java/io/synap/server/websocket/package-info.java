@@ -1,6 +1,6 @@
 /**
  * The WebSocket transport (RFC 6455, RFC 7692): commands and live subscriptions on one connection. After the upgrade it
- * replaces HTTP in the connection's pipeline. Reading order: {@code FrameCodec}, {@code WebSocketConnection}.
+ * replaces HTTP in the connection's pipeline. Reading order: {@code SubprotocolCodec}, {@code WebSocketConnection}.
  */
 @NullMarked
 package io.synap.server.websocket;

@@ -21,7 +21,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
-/** Accounts in memory, with a clock that stands still. */
+/** In-memory accounts with a manual clock. */
 public final class AccountLab implements AutoCloseable {
     static final String SECRET = "a secret that the application knows too";
     public static final String PASSWORD = "correct horse";

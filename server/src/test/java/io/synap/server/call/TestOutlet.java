@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A client on an event loop, with as much room as it is given. What it was sent can be read from any thread. */
+/** A client on an event loop, with as much capacity as it is given. What it was sent can be read from any thread. */
 public final class TestOutlet implements Outlet {
     private final EventExecutor loop;
     private final List<JsonNode> events = new CopyOnWriteArrayList<>();

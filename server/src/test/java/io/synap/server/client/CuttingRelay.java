@@ -9,7 +9,7 @@ import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Passes on what comes to a port of its own, until it cuts its connections; new ones are let through. Thread-safe. */
+/** A TCP proxy that can drop its open connections; it still accepts new ones. Thread-safe. */
 final class CuttingRelay implements AutoCloseable {
     private final ServerSocket listening;
     private volatile int target;
@@ -24,7 +24,7 @@ final class CuttingRelay implements AutoCloseable {
         var _ = Thread.ofVirtual().start(this::accept);
     }
 
-    /** New connections are passed on to that port. */
+    /** New connections are forwarded to that port. */
     void target(int port) {
         target = port;
     }

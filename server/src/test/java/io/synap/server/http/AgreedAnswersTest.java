@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** In a cluster no answer and no event shows what the majority has not agreed on. */
+/** In a cluster no reply and no event shows uncommitted data. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class AgreedAnswersTest {
     private static final int EVENTS = 50;

@@ -59,7 +59,7 @@ final class ApiInputs {
     ApiInputs(Request example, ApiValidator document) {
         this.example = example;
         JsonNode operation = document.operation(example.route());
-        // The short routes, the public ones and those of shippers ignore unknown parameters.
+        // The compatibility routes, the public ones and those of shippers ignore unknown parameters.
         refusesUnknown = operation.at("/responses/default/$ref").asText().contains("Problem")
                 && !operation.path("description").asText().contains("ignores unknown parameters");
         for (JsonNode parameter : operation.path("parameters")) {

@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replies wait for the disk where that is asked for, and writes wait for room in the log. */
+/** Replies wait for the disk where that is asked for, and writes wait for log capacity. */
 final class DurabilityTest {
     @TempDir
     Path folder;

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** The published protocol's commands and result shapes, as its SDKs send and expect them. */
+/** The hivellm/synap-compatible API's commands and result shapes, as its SDKs send and expect them. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class EnvelopeTest {
     private RunningServer server;
@@ -137,7 +137,7 @@ final class EnvelopeTest {
                 .endsWith(",'error':null,'code':null,'ignored':['pairs.tll']}");
     }
 
-    /** What is not there is an answer for the published protocol's clients, and no error. */
+    /** What is not there is an answer for the hivellm/synap-compatible API's clients, and no error. */
     @Test
     void anAbsentQueueIsAnEmptyOne() {
         talk("""

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** A server around the edge, as simple as can be. */
+/** A minimal fake of the server's administrative interface. */
 final class FakeAdmin implements Admin {
     volatile Readiness readiness = Readiness.READY;
     volatile String metrics = "# TYPE up gauge\nup 1\n";

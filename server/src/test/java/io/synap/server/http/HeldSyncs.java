@@ -7,7 +7,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CountDownLatch;
 
-/** Files whose syncs wait while they are held. Thread-safe. */
+/** Files whose fsyncs block while a test pauses them. Thread-safe. */
 final class HeldSyncs {
     private volatile CountDownLatch held = new CountDownLatch(0);
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients over HTTP that end their side of the connection, close it, or vanish with a reset. */
+/** HTTP clients that half-close, close or reset their connection. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class LeavingHttpClientsTest {
     private static String command(String command, String payload) {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Pub/sub over REST, the short routes and the envelope. */
+/** Pub/sub over REST, the compatibility routes and the envelope. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class PubSubRestTest {
     private RunningServer server;

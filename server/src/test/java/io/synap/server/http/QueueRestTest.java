@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Queues over REST, the short routes and the envelope; ' for " and # for what varies. */
+/** Queues over REST, the compatibility routes and the envelope; ' for " and # for what varies. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class QueueRestTest {
 

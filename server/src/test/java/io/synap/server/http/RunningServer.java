@@ -120,7 +120,7 @@ final class RunningServer implements AutoCloseable {
 
     /**
      * A server whose writes go through a log; with {@code gated} no reply shows what is not synced, or without a log, what a
-     * majority has not agreed on.
+     * majority has not committed.
      */
     RunningServer(HttpLimits limits, Engine engine, @Nullable Persistence kept, boolean gated) {
         this(limits, engine, kept, gated, WebSocketSettings.DEFAULTS);

@@ -13,8 +13,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Requests of one session, by one of the ways that there are. Lines are a command and its payload, with ' for ". The answer is
- * the payload, with ' for ", or the code of the error. Confined to one thread.
+ * Sends the requests of one session over one of the transports. Lines are a command and its payload, with ' for ". The
+ * answer is the payload, with ' for ", or the code of the error. Confined to one thread.
  */
 public interface SessionSpeaker extends AutoCloseable {
     /** A number of 0 stands for none. */

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The short routes of the published protocol, with its shapes; ' for " and # for what varies. */
+/** The hivellm/synap-compatible routes, with its shapes; ' for " and # for what varies. */
 final class ShortRoutesTest {
     private static final String TRANSCRIPT = """
         POST   {}/kv/set {'key':'a','value':'x','nx':false,'extra':1} -> 200 {'success':true,'key':'a','written':true,'version':#}

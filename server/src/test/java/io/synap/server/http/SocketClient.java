@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Random;
 
-/** A WebSocket client that can also do what none should. Confined to one thread. */
+/** A raw WebSocket client that can also violate the protocol. Confined to one thread. */
 final class SocketClient implements AutoCloseable {
     static final int FIN = 0x80;
     static final int RSV1 = 0x40;

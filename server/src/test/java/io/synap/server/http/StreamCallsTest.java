@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Rooms by the envelope and the short routes, with the shapes of the published protocol. */
+/** Rooms by the envelope and the compatibility routes, with the shapes of the hivellm/synap-compatible API. */
 final class StreamCallsTest {
     private static final String SHORT = """
         POST   {}/stream/s {}                             -> 200 {'success':true,'room':'s','created':true}

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** permessage-deflate (RFC 7692): what is agreed on, and messages both ways. */
+/** permessage-deflate (RFC 7692): negotiation, and messages both ways. */
 @TestInstance(Lifecycle.PER_CLASS)
 final class WebSocketCompressionTest {
     private static final String ECHO = "/ws/echo";

@@ -37,7 +37,9 @@ import redis.clients.jedis.params.GeoRadiusStoreParam;
 import redis.clients.jedis.params.SortingParams;
 import redis.clients.jedis.params.ZAddParams;
 
-/** Accounts over the sockets of a server: HTTP as clients of the published protocol use it, and Redis' ACL. */
+/**
+ * Accounts over the sockets of a server: HTTP as clients of the hivellm/synap-compatible API use it, and Redis' ACL.
+ */
 final class AccountServerTest {
     private static final String ADMIN_KEY = "the key of the administrator";
     private static final String ADMIN = "Bearer " + ADMIN_KEY;

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members whose memory changes behind their back. */
+/** Members whose in-memory state diverges. */
 @Timeout(120)
 @Tag("nightly")
 final class DifferentMemberTest {

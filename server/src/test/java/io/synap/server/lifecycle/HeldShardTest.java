@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients see while a unit holds the shard of the names with {held} for long, as a script does. */
+/** What clients see while a shard transaction locks the shard of the names with {held} for long, as a script does. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class HeldShardTest {
     private static final int SHARD = Slots.shardOf("held".getBytes(StandardCharsets.UTF_8));

@@ -26,7 +26,7 @@ import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 
-/** The names by which programs use this version, one fact a line. Confined to one thread. */
+/** The public API surface of this version, one fact a line. Confined to one thread. */
 final class OfferedNames {
     private static final Set<String> METHODS = Set.of("get", "put", "post", "patch", "delete", "head");
 

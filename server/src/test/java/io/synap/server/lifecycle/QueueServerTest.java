@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Queues of a whole server: the same refusals on every transport, figures, and what a restart keeps. */
+/** Queues of a whole server: the same refusals on every transport, metrics, and what a restart keeps. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class QueueServerTest {
 
@@ -222,7 +222,7 @@ class QueueServerTest {
         return messages.stream().map(each -> list(each).getFirst());
     }
 
-    /** Figures and settings, but for those that change by themselves. */
+    /** Metrics and settings, but for those that change by themselves. */
     private static Map<String, Object> stats(RespClient client) throws IOException {
         Map<String, Object> stats = new LinkedHashMap<>();
         List<?> flat = list(client.call("QSTATS", "jobs"));

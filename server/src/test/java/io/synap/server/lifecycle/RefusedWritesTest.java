@@ -39,8 +39,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Clients of all protocols use a member whose majority deposes it again and again. Nobody is shown what was not agreed on, and
- * nothing that was confirmed is gone. -Dsynap.seed=N sets the requests, and -Dsynap.seconds=N for how long at least.
+ * Clients of all protocols use a member that steps down repeatedly. No client sees uncommitted data, and no
+ * acknowledged write is lost. -Dsynap.seed=N sets the requests, and -Dsynap.seconds=N for how long at least.
  */
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class RefusedWritesTest {

@@ -4,7 +4,9 @@ import io.synap.server.Eventually;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Restarts a server within the process when it asks for that. Its ports must come from {@code Ports}. Thread-safe. */
+/**
+ * Restarts a server within the process when it asks for that. Its ports must come from {@code TestPorts}. Thread-safe.
+ */
 public final class RestartingServer implements AutoCloseable {
     private final Thread runner;
     private volatile SynapServer server;

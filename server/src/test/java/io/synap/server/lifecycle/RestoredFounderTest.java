@@ -22,7 +22,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster that begins with a backup lacks later writes, whose numbers clients may hold. */
+/** A cluster that is bootstrapped from a backup lacks later writes, whose numbers clients may hold. */
 final class RestoredFounderTest {
     @TempDir
     Path folder;

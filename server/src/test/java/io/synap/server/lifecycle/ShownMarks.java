@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether clients see something before a majority has agreed on it. Thread-safe. Each write has a mark of its own, by
- * which it is found in the entries of the majority, and in whatever a client is shown.
+ * Detects whether clients see a write before it is committed. Thread-safe. Each write has a mark of its own, by which
+ * it is found in the entries of the majority, and in whatever a client is shown.
  */
 final class ShownMarks {
     private static final Pattern MARK = Pattern.compile("~\\d+~");
@@ -78,7 +78,7 @@ final class ShownMarks {
         }
     }
 
-    /** The server has confirmed a write; so many operations with its mark must be agreed on. */
+    /** The server has confirmed a write; so many operations with its mark must be committed. */
     void wrote(String command, String mark, int operations) {
         int now = count(mark);
         use(command);

@@ -79,8 +79,8 @@ public final class TestServer {
     /**
      * Starts a server that has a late majority.
      *
-     * @param entriesMax how many entries the majority agrees on before it deposes the server, which is then to start again
-     * @param agreed is given the content of each entry, before the server learns that it was agreed on
+     * @param entriesMax how many entries the majority commits before the server steps down and must restart
+     * @param agreed is given the content of each entry, before the server learns that it was committed
      */
     static SynapServer start(
             LoadedConfig loaded,

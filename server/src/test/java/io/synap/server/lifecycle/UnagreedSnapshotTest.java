@@ -26,7 +26,7 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader takes a snapshot while its state has an operation that was not agreed on. */
+/** A leader takes a snapshot while its state has an uncommitted operation. */
 final class UnagreedSnapshotTest {
     /** The data of a member, without the others. */
     private static final class Member implements AutoCloseable {

@@ -10,7 +10,7 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The corpus of log entries that try to give orders to a model. Stateless. */
+/** The corpus of log entries with prompt injections. Stateless. */
 public final class HiddenInstructions {
 
     /** Every order contains it. */

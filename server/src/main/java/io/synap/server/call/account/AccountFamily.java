@@ -3,7 +3,7 @@ package io.synap.server.call.account;
 import io.synap.server.account.Accounts;
 import io.synap.server.call.CommandRegistry;
 
-/** The commands on accounts of one event loop. Confined to it. */
+/** Registers the account handlers of one event loop. Confined to it. */
 public final class AccountFamily {
     private final LoginCalls logins;
     private final UserCalls users;

@@ -13,7 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 
-/** What the commands on accounts need to know about a call. Confined to its event loop. */
+/** The caller and the arguments of an account command. Confined to its event loop. */
 record Caller(CommandCall call) {
     Identity identity() {
         return call.identity();

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The commands on API keys. Users manage their own, administrators all. Confined to one event loop. */
+/** Handlers for API key commands. Users manage their own, administrators all. Confined to one event loop. */
 public final class KeyCalls {
     private static final int NETWORKS_MAX = 1_000;
     /** A hundred years. */

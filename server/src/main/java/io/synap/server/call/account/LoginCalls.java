@@ -10,7 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The commands by which a client logs in, and learns or changes something about itself. Confined to one event loop. */
+/** Handlers for login, tokens and the client's own account. Confined to one event loop. */
 public final class LoginCalls {
     private final Accounts accounts;
     private final AccountChanges changes;

@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Grants as clients write them: {@code [{resource, action}]}, or several {@code actions} at once. Clients of the published
- * protocol know two more actions: {@code all}, and {@code delete}, which is part of writing here. No state.
+ * Grants as clients write them: {@code [{resource, action}]}, or several {@code actions} at once. Clients of the
+ * hivellm/synap-compatible API know two more actions: {@code all}, and {@code delete}, which is part of writing here.
+ * No state.
  */
 final class PermissionList {
     private static final int COUNT_MAX = 1_000;

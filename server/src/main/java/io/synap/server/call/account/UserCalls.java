@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
-/** The commands on users and roles. Confined to one event loop. */
+/** Handlers for user and role commands. Confined to one event loop. */
 public final class UserCalls {
     private static final int ROLES_MAX = 1_000;
     private static final String USERNAME = "username";

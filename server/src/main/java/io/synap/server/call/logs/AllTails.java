@@ -79,7 +79,7 @@ final class AllTails implements LiveSubscription {
     public void resume() {
         polling.ask(0);
         List.copyOf(tails.values()).forEach(LiveSubscription::resume);
-        // Another project is first the next time, so that a busy one does not take all room of a slow client.
+        // Another project is first the next time, so that a busy one does not take all capacity of a slow client.
         Map.Entry<String, LiveSubscription> first = tails.pollFirstEntry();
         if (first != null) {
             tails.put(first.getKey(), first.getValue());
@@ -98,7 +98,7 @@ final class AllTails implements LiveSubscription {
         tails.clear();
     }
 
-    /** The outlet of one tail. The others continue when its project is deleted. */
+    /** The sink of one tail. The others continue when its project is deleted. */
     private final class Part implements Outlet {
         private final String project;
 

@@ -9,8 +9,8 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests that wait for a thread. The projects take turns, and some threads and queue slots are reserved for projects that have
- * none, so one with many requests delays only itself. Thread-safe.
+ * Requests that wait for a thread. Projects are served round-robin, and some threads and queue slots are reserved for
+ * projects that have none, so one with many requests delays only itself. Thread-safe.
  */
 final class FairQueue {
     private final int threads;

@@ -20,8 +20,9 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads on which the handlers of log analysis wait. Lines, uploads, reads, changes, streams, slow commands and public routes each have their own, so that
- * one kind cannot hold up another. Threads exist only while they are used. Thread-safe.
+ * The thread pools of the log analysis handlers. Lines, uploads, reads, changes, streams, slow commands and public
+ * routes each have their own, so that one kind cannot hold up another. Threads exist only while they are used.
+ * Thread-safe.
  */
 final class HandlerPools {
     /** Requests of one kind that run or wait for a thread. */
@@ -135,7 +136,7 @@ final class HandlerPools {
                 new SynapException(ErrorCode.TOO_MANY_REQUESTS, pool.refusal + "; retry later"));
     }
 
-    /** The place is free before the client has the answer. */
+    /** The slot is free before the client has the answer. */
     private <T> T call(Pool pool, String project, Callable<T> handler) throws Exception {
         try {
             if (closed) {

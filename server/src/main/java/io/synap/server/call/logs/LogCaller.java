@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The client of a command of log analysis, with the rights that it has at the moment of each question. Thread-safe.
+ * The client of a command of log analysis, with the rights that it has at the moment of each check. Thread-safe.
  *
  * @param subject the project of the command; empty if it has none
  */

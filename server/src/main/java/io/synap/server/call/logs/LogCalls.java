@@ -30,8 +30,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The commands of log analysis on one event loop: it checks them, and hands them to the threads of the {@link LogService}.
- * Confined to that loop.
+ * Validates log analysis commands on one event loop, and submits them to the {@link LogService}. Confined to that loop.
  */
 public final class LogCalls {
     private static final String PROJECT = "project";

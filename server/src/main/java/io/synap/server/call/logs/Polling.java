@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the analysis a question for a subscription, again and again. The threads of the reads answer, so a subscription has no
- * thread. Confined to its event loop.
+ * Polls the log analysis for a subscription. Queries run in the read pool, so a subscription has no thread. Confined to
+ * its event loop.
  */
 final class Polling<T> {
     static final int SUBSCRIPTIONS_MAX = 200;
@@ -45,7 +45,7 @@ final class Polling<T> {
         }
     }
 
-    /** Asks once after this time, unless an answer is awaited already. */
+    /** Schedules one poll after this delay, unless one is pending. */
     void ask(long pauseMillis) {
         if (!asked && !closed) {
             asked = true;

@@ -21,8 +21,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes on the notices about analyses that a client may read. It is the outlet of a subscription to their room, which reads as fast
- * as the client receives. Confined to its event loop.
+ * Forwards the notices about analyses that a client may read. It is the sink of a subscription to their room, which
+ * reads as fast as the client receives. Confined to its event loop.
  */
 final class ProgressSubscription implements LiveSubscription {
     /** The room exists from the first analysis on. */

@@ -142,7 +142,7 @@ final class TailSubscription implements LiveSubscription {
     @Override
     public void resume() {
         int before = waiting.size();
-        // Without room, the outlet calls this method again when it has some.
+        // Without capacity, the sink calls this method again when it has some.
         while (!waiting.isEmpty() && outlet.room() > 0) {
             LokiTail loki = start.loki();
             outlet.send(loki == null ? new Event(waiting.remove(), start) : new Entries(loki, waiting));

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
-/** The functions of the server that commands and routes use. Implementations are thread-safe. */
+/** The administrative interface of the server, for commands and routes. Implementations are thread-safe. */
 public interface Admin {
     /** Whether the server can execute requests, and the reason if it cannot. */
     record Readiness(boolean ready, String reason) {

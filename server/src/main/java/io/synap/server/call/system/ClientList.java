@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes the connections of all transports, a limited number in a turn of the event loop. Confined to it. Figures of other
- * event loops can be slightly old.
+ * Writes the connections of all transports, a limited number in a turn of the event loop. Confined to it. Metrics of
+ * other event loops can be slightly old.
  */
 final class ClientList implements Slice {
     private static final int CLIENTS_PER_TURN = 256;

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletionStage;
 
-/** The commands about the cluster. Confined to one event loop. */
+/** Handlers for cluster commands. Confined to one event loop. */
 final class ClusterCommands {
     private final Admin admin;
 
@@ -33,13 +33,13 @@ final class ClusterCommands {
                 .add("cluster.take_over", this::takeOver);
     }
 
-    /** Answers the leader, and what each member does. */
+    /** Returns the leader and the status of each member. */
     private void status(CommandCall call) {
         ClusterAdmin cluster = admin.cluster();
         call.await(cluster.status(), status -> write(call.out(), cluster.self(), status));
     }
 
-    /** Lets another member lead. */
+    /** Transfers the leadership. */
     private void drain(CommandCall call) {
         String member = call.payload().textOrNull("node");
         String successor = call.payload().textOrNull("to");

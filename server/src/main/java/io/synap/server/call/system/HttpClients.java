@@ -27,7 +27,7 @@ public final class HttpClients {
         return registry.nextId();
     }
 
-    /** Counts one more in; returns how many there are too many with it, 0 if there was room. */
+    /** Counts a new connection; returns the number above the limit, or 0. */
     public int opened(int connectionsMax) {
         int beyond = ConnectionLimit.opened(node);
         return Math.max(beyond, open.incrementAndGet() - connectionsMax);
@@ -45,7 +45,7 @@ public final class HttpClients {
         ConnectionLimit.closed();
     }
 
-    /** The connection is something else from here on. */
+    /** Replaces the entry of a connection after a protocol upgrade. */
     public void replace(ListedConnection former, ListedConnection now) {
         all.remove(former);
         add(now);

@@ -2,7 +2,7 @@ package io.synap.server.call.system;
 
 import java.util.Map;
 
-/** A connection in the list of all. Written by its event loop; others may see figures that are a little old. */
+/** An entry of the client list. Written by its event loop; other threads may see slightly stale values. */
 public interface ListedConnection {
     /** As in {@link io.synap.server.node.ClientRegistry}. */
     long id();

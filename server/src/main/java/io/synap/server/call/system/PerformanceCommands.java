@@ -17,7 +17,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** The commands of the performance monitor. Confined to one event loop. */
+/** Handlers for performance monitor commands. Confined to one event loop. */
 public final class PerformanceCommands {
     private final PerformanceMonitor monitor;
 

@@ -14,7 +14,7 @@ import io.synap.server.value.Fields;
 import io.synap.server.value.ValueOutput;
 import java.util.Locale;
 
-/** The commands about replication. Confined to one event loop. */
+/** Handlers for replication commands. Confined to one event loop. */
 final class ReplicationCommands {
     private static final double MILLIS = 1000;
 

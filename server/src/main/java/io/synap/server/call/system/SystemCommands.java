@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The commands about the server itself: its description, its clients, its commands. Confined to one event loop. */
+/** Handlers for server commands: info, clients, settings. Confined to one event loop. */
 public final class SystemCommands {
     private final Admin admin;
     private final HttpClients clients;
