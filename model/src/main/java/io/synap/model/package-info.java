@@ -1,4 +1,4 @@
-/** An embedding model as the encoder of the search by meaning. The server works without it. */
+/** An embedding model as the encoder for semantic search. The server works without it. */
 @NullMarked
 package io.synap.model;
 

@@ -16,8 +16,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the providers of a project in their order. It sends texts as they are, so its caller redacts them, and it offers no
- * tools to a model. Its methods wait, and check no permission. Thread-safe.
+ * Calls a project's AI providers in fallback order. It sends texts as they are, so its caller redacts them, and it
+ * offers no tools to a model. Its methods wait, and check no permission. Thread-safe.
  */
 public final class Ai {
     public static final List<LogCommand> COMMANDS = AiCommands.COMMANDS;
@@ -45,7 +45,7 @@ public final class Ai {
      */
     public record Options(int answerTokensMax, boolean fresh, BooleanSupplier isGone) {}
 
-    /** Gets the text of an answer in pieces, on the thread that asks. An exception cancels the call. */
+    /** Gets the text of an answer in chunks, on the calling thread. An exception cancels the call. */
     public interface Pieces {
         void accept(String text) throws IOException;
     }

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** Whole answers by their project and content. Equal questions at the same time are asked once. Thread-safe. */
+/** Caches complete responses by project and prompt. Concurrent equal requests share one call. Thread-safe. */
 final class AnswerCache {
     /** The heap of an entry beside its text. */
     private static final int ENTRY_BYTES = 512;

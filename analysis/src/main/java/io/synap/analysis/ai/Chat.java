@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One call of a model. LangChain4j writes the request and decodes the events, and an {@link Exchange} carries them. No exception
- * is thrown into the library, which would log it and go on. Confined to the thread that asks.
+ * is thrown into the library, which would log it and go on. Confined to the calling thread.
  */
 final class Chat implements StreamingChatResponseHandler {
     /** The last event in OpenAI's protocol. */
@@ -237,7 +237,7 @@ final class Chat implements StreamingChatResponseHandler {
         return all;
     }
 
-    /** The library's exceptions quote the provider's bytes, so they are not passed on. */
+    /** The library's exceptions quote the provider's bytes, so they are not propagated. */
     private void decode(Runnable step) {
         try {
             step.run();

@@ -5,7 +5,7 @@ import java.time.Clock;
 import java.time.Duration;
 
 /**
- * The tokens that one provider may use on a day in UTC. A call counts from its start with all that it may use, so parallel calls
+ * One provider's token quota for a UTC day. A call counts from its start with all that it may use, so parallel calls
  * cannot pass the limit together. Thread-safe.
  */
 final class DailyTokens {

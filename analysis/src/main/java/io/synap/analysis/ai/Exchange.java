@@ -31,8 +31,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request to a provider, and the events of its answer, within bounds of bytes and time. The network fills a buffer, so a slow
- * reader does not use up the provider's time. Confined to the thread that asks, except for the {@link Outside.Receiver}.
+ * One HTTP request to a provider and its response events, with size and time limits. The network fills a buffer, so a
+ * slow reader does not use up the provider's time. Confined to the calling thread, except for the
+ * {@link Outside.Receiver}.
  */
 final class Exchange implements Outside.Receiver {
     static final int ANSWER_BYTES_MAX = 4 << 20;

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Why a provider has given no answer, and what the user can do. */
+/** Why a provider call failed, and what the user can do. */
 final class Failure extends RuntimeException {
     /** Its name in lower case is the status in the metrics. */
     enum Kind {

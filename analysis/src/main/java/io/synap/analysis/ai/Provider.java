@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks one provider through the circuit breaker of the model, and again after a failure that can pass. Thread-safe. */
+/** Calls one provider through the model's circuit breaker, and retries transient failures. Thread-safe. */
 final class Provider {
     private static final Logger LOG = LoggerFactory.getLogger(Provider.class);
 

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** What a caller asks, and the way back to it. Confined to the thread that asks. */
+/** A caller's prompt, and the sink for the response. Confined to the calling thread. */
 final class Question {
     /** How often a wait looks whether the caller is gone. */
     private static final long LOOK_NANOS = Duration.ofMillis(100).toNanos();

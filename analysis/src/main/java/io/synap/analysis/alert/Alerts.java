@@ -104,7 +104,7 @@ public final class Alerts {
         channels.stop();
     }
 
-    /** Removes what a project has outside the catalogue, after it was deleted softly. */
+    /** Removes what a project has outside the metadata store, after it was deleted softly. */
     public void forget(String project) {
         ProjectRun run = projects.remove(project);
         if (run != null) {
@@ -163,7 +163,7 @@ public final class Alerts {
         try {
             channels.wakeAll();
         } catch (RuntimeException failed) {
-            LOG.warn("the channels of alerts cannot be read: {}", failed.toString());
+            LOG.warn("the notification channels cannot be read: {}", failed.toString());
         }
     }
 

@@ -9,8 +9,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows which ids of a project lead to the same pattern. It keeps only the ids that were asked for. Confined to one thread at a
- * time, which may wait.
+ * Resolves which ids of a project refer to the same pattern. It keeps only the ids that were asked for. Confined to one
+ * thread at a time, which may wait.
  */
 final class PatternIds {
     private static final int IDS_MAX = 5000;

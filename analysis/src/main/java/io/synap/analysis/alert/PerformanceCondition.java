@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Figures of the server's performance monitor, with a threshold. Confined to one thread at a time, which may wait. */
+/** A threshold on metrics of the server's performance monitor. Confined to one thread at a time, which may wait. */
 final class PerformanceCondition implements Condition {
     /** Stands for all of {@link ServerFigures#METRICS}. */
     static final String ALL = "all";

@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evaluates the rules of one project, in turns of a limited time. It reads each record once for all rules. Thread-safe; one turn
+ * Evaluates one project's alert rules in time slices. It reads each record once for all rules. Thread-safe; one turn
  * runs at a time.
  */
 final class ProjectRun {
@@ -160,7 +160,7 @@ final class ProjectRun {
                 : now;
     }
 
-    /** Makes the runs match the catalogue, and returns its rules. */
+    /** Makes the runs match the metadata store, and returns its rules. */
     private Map<String, Rule> follow() {
         if (!loaded) {
             RuleState.readAll(rooms, (state, offset) -> {

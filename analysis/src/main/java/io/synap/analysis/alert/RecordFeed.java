@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The records of a project that the worker has committed at one moment. Confined to one thread, which may wait. */
+/** Reads a project's records that the worker has committed at one moment. Confined to one thread, which may wait. */
 final class RecordFeed {
     private static final Logger LOG = LoggerFactory.getLogger(RecordFeed.class);
 
@@ -73,7 +73,7 @@ final class RecordFeed {
         return records.nextOffset();
     }
 
-    /** Passes on at least one event if there is one. Returns false if {@code progress} has ended the reading. */
+    /** Emits at least one event if there is one. Returns false if {@code progress} has ended the reading. */
     boolean read(From from, Consumer<Event> reader, Selection.Progress progress) {
         RecordQuery all = new RecordQuery(store, rooms.project(), Json.MAPPER.createObjectNode());
         Iterator<RoomEvent<byte[]>> events = rooms.events(rooms.records(), from).iterator();

@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A figure of the requests in the last minutes, with a threshold. Confined to one thread at a time, which may wait. */
+/** A threshold on a request metric of the last minutes. Confined to one thread at a time, which may wait. */
 final class RequestCondition implements Condition {
     static final List<String> METRICS = List.of("error_rate", "p50", "p95", "p99", "count");
 

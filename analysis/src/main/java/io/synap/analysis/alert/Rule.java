@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * A condition and how it notifies, as the catalogue stores it. Immutable.
+ * A condition and how it notifies, as stored. Immutable.
  *
  * @param sinceMs when its trigger was last changed, or it was enabled; what it had counted before is void
  * @param firstOffset the end of the records at that time

@@ -164,7 +164,7 @@ final class RuleCommands {
         return Rule.blank(request, id, store.clock().millis());
     }
 
-    /** It can read all patterns, so it must not hold up the catalogue. */
+    /** It can read all patterns, so it must not hold up the metadata store. */
     private void checkPattern(Request request) {
         String pattern = request.text(Trigger.PATTERN_ID, "");
         if (!pattern.isEmpty()) {

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One rule while it is evaluated. Confined to one thread at a time. After an exception it must not be used again. */
+/** Evaluates one alert rule. Confined to one thread at a time. After an exception it must not be used again. */
 final class RuleRun {
     /** A restart reads the records of at most this time again. */
     private static final long STORE_MILLIS = 60_000;
@@ -70,7 +70,7 @@ final class RuleRun {
         }
     }
 
-    /** @param rule as the catalogue has it; null if it is deleted */
+    /** @param rule as the metadata store has it; null if it is deleted */
     void follow(@Nullable Rule rule, Function<Rule, Condition> others) {
         origin = rule == null ? origin : rule.origin();
         if (rule == null || !rule.enabled()) {

@@ -55,7 +55,7 @@ record Trigger(
             case PERFORMANCE -> request.text("metric", PerformanceCondition.ALL);
             default -> "";
         };
-        // The settings of the server have thresholds for its own figures.
+        // The settings of the server have thresholds for its own metrics.
         boolean hasThreshold = type == RuleType.PERFORMANCE && !metric.startsWith("custom.");
         if (type.arguments().contains("threshold") && !request.has("threshold") && !hasThreshold) {
             throw Request.invalid("threshold is missing");

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /**
- * How many records a series should have in each window, and how far it may be from that. The expected count is the median of the
+ * A series' expected record count in each window, and the tolerated deviation. The expected count is the median of the
  * window's peers: the same time in other weeks, or else on other days, or else all windows. Immutable.
  */
 final class Baseline {

@@ -19,7 +19,10 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Runs the commands that calculate over all records: one at a time, which bounds their memory, and each within a time. Thread-safe. */
+/**
+ * Runs the commands that scan all records: one at a time, which bounds their memory, and each with a timeout.
+ * Thread-safe.
+ */
 public final class Calculations {
     /** Calculates an answer. */
     public interface Calculation {
@@ -44,7 +47,7 @@ public final class Calculations {
     }
 
     /**
-     * Runs a calculation or an analysis. The heap has room for only one over a project with many patterns.
+     * Runs a calculation or an analysis. The heap has capacity for only one over a project with many patterns.
      *
      * @throws SynapException OVERLOADED, if another such one does not end within this time; PROJECT_NOT_FOUND
      */

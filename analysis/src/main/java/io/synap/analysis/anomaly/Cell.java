@@ -3,7 +3,7 @@ package io.synap.analysis.anomaly;
 import io.synap.analysis.records.RecordQuery.Found;
 import org.jspecify.annotations.Nullable;
 
-/** A number of records, with the times of the first and the last, and the first as an example. Confined to one thread. */
+/** A record count, with the first and last timestamps, and the first record as an example. Confined to one thread. */
 final class Cell {
     long count;
     long firstMillis = Long.MAX_VALUE;

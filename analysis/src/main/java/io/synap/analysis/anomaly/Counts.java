@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of each pattern and source in steps of time. When the cells run out, the step grows. If few steps are in use, the
+ * Record counts by pattern, source and time step. When the cells run out, the step grows. If few steps are in use, the
  * rarest patterns lose their cells instead. Confined to one thread.
  */
 final class Counts {
@@ -22,7 +22,7 @@ final class Counts {
     private static final int SOURCES_MAX = 1000;
     /** The step grows only while more than so many are in use. */
     private static final int STEPS_MIN = 150;
-    /** The same from an hour on, because wider steps hide the rhythm of a day. */
+    /** The same from an hour on, because wider steps hide the daily cycle. */
     private static final int HOURS_MIN = 1000;
 
     private static final long HOUR_MILLIS = 3_600_000;

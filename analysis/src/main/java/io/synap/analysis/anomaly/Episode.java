@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.function.IntToDoubleFunction;
 
 /**
- * Windows that are unusual, with at most one usual window between them. Immutable.
+ * A run of anomalous windows, with gaps of at most one window. Immutable.
  *
  * @param peak the most unusual one
  */
 record Episode(int first, int last, int peak) {
-    /** From so many on, episodes are a habit, such as a job that runs each hour. */
+    /** From so many on, episodes are recurring, such as a job that runs each hour. */
     private static final int HABIT = 5;
-    /** An episode must exceed a habit at least by this factor. */
+    /** An episode must exceed recurring ones at least by this factor. */
     private static final double FACTOR_MIN = 2;
 
     /** @param scores at least 1 for a window that is unusual */
@@ -30,7 +30,7 @@ record Episode(int first, int last, int peak) {
         return all;
     }
 
-    /** The size that an episode must have to stand out from the others; 0 if they are no habit. */
+    /** The size that an episode must have to stand out from the others; 0 if they do not recur. */
     static double habit(List<Episode> all, IntToDoubleFunction size, double deviations) {
         return habit(
                 all.stream().mapToDouble(each -> size.applyAsDouble(each.peak)).toArray(), deviations);

@@ -7,7 +7,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something unusual. The kind gives the unit of {@code observed}, {@code expected} and {@code threshold}. Immutable.
+ * One anomaly. The kind gives the unit of {@code observed}, {@code expected} and {@code threshold}. Immutable.
  *
  * @param toMs the first time after it
  * @param score the evidence as a multiple of what the sensitivity demands; at least 1

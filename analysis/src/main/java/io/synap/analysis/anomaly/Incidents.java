@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** Reports one event once, although it shows in several patterns and in several ways. Stateless. */
+/** Reports an incident once, even if several patterns and detectors show it. Stateless. */
 final class Incidents {
     private static final int RELATED_MAX = 100;
 

@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds windows in which the shares of the patterns are unusual, however many records they have. The measure is the G statistic
+ * Finds windows with an anomalous pattern distribution, whatever their record count. The measure is the G statistic
  * against the expected shares. Confined to one thread.
  */
 final class Mix {

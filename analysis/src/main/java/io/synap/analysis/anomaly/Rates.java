@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Finds changes of frequency, silences and unusual mixes in the counts over time. Confined to one thread. */
+/** Finds rate changes, silences and anomalous pattern mixes in the time series. Confined to one thread. */
 final class Rates {
     private static final int SERIES_MAX = 1000;
     static final int RECORDS_MIN = 4;

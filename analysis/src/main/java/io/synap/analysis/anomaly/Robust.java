@@ -2,7 +2,7 @@ package io.synap.analysis.anomaly;
 
 import java.util.Arrays;
 
-/** Statistics that a few outliers do not move, and the model of counts. Stateless. */
+/** Outlier-resistant statistics, and the count model. Stateless. */
 public final class Robust {
     /** Makes the median absolute deviation of a normal distribution its standard deviation. */
     private static final double MAD_SCALE = 1.4826;

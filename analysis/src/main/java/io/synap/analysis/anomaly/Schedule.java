@@ -7,7 +7,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Finds the missing runs of what comes at a fixed interval, such as a daily backup. Its count alone is too small to be missed. Stateless. */
+/**
+ * Finds the missed runs of a periodic event, such as a daily backup. Its count alone is too small to be missed.
+ * Stateless.
+ */
 final class Schedule {
     private static final int RUNS_MIN = 6;
     /** Such a share of the pauses differs from the interval by at most a tenth. */

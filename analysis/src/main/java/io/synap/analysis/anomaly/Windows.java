@@ -11,7 +11,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The windows of time in which counts are compared. Immutable.
+ * The time windows in which counts are compared. Immutable.
  *
  * @param endMillis the end of what is known, in the last window or later
  */

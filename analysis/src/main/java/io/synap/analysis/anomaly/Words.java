@@ -4,7 +4,7 @@ import io.synap.analysis.parse.Chars;
 import java.math.BigDecimal;
 import java.math.MathContext;
 
-/** Numbers, durations and texts of logs as explanations show them. Stateless. */
+/** Formats numbers, durations and log text for explanations. Stateless. */
 public final class Words {
     private static final int CHARS_MAX = 200;
     private static final long[] UNIT_MILLIS = {86_400_000, 3_600_000, 60_000, 1000, 1};

@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that explain and chat. The text of a model is only passed on; nothing reads or executes it. Thread-safe. */
+/** The commands that explain and chat. Model output is only forwarded; nothing reads or executes it. Thread-safe. */
 public final class Assistant {
 
     /** Where the server-sent events of an answer go. */

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a caller wants to know. A text that is not given is empty. Immutable.
+ * An explain or chat request. A text that is not given is empty. Immutable.
  *
  * @param text a pasted entry
  * @param messages of a chat; the last one is the question

@@ -32,7 +32,7 @@ record Run(
             + " clients. They include the engine and the operation log, but no network and no parsing of requests.";
 
     /**
-     * The figures of one operation.
+     * The results of one operation.
      *
      * @param slowerPercent how much longer a number of operations took than in the run {@code comparedWith}
      */

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 
-/** A run as one page of HTML, without scripts and further files. Stateless. */
+/** Renders a run as a self-contained HTML page without scripts. Stateless. */
 final class RunPage {
     private static final String STYLE = """
         :root { color-scheme: light dark; font: 15px/1.5 system-ui, sans-serif; }

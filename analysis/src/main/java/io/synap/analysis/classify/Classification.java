@@ -4,7 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The class of a pattern. Immutable.
+ * A pattern's category and severity. Immutable.
  *
  * @param confidence from 0 to 1: the share of the evidence that is for the category. It is no probability
  * @param evidence that for the category first, the strongest first

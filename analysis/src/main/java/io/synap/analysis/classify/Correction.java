@@ -3,7 +3,7 @@ package io.synap.analysis.classify;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a user has said about a pattern. It has a category, a severity or both. Immutable.
+ * A user's override for a pattern. It has a category, a severity or both. Immutable.
  *
  * @param template as it was then; it finds the pattern if its id is gone, and similar patterns
  */

@@ -9,7 +9,7 @@ import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Gives stored patterns their classes, and remembers those of all projects in one cache. Thread-safe. */
+/** Classifies stored patterns, with one cache for all projects. Thread-safe. */
 public final class PatternClasses {
     /** The fields that {@link Classified#toJson} adds, as a command declares them. */
     public static final String FIELDS = "category:string class_severity:string confidence:any evidence:array";

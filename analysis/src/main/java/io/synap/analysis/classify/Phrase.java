@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import java.util.List;
 
 /**
- * Words that follow each other in a line, with at most one gap. Immutable.
+ * Consecutive words in a line, with at most one gap. Immutable.
  *
  * @param text as a rule has it
  * @param tail the words after the gap

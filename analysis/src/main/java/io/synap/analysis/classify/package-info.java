@@ -1,4 +1,7 @@
-/** Gives each error pattern a category and a severity. {@code Classifier} decides, with rules and the corrections of users. */
+/**
+ * Gives each error pattern a category and a severity. {@code PatternClassifier} decides, with rules and the corrections
+ * of users.
+ */
 @NullMarked
 package io.synap.analysis.classify;
 

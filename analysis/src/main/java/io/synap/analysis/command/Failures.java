@@ -5,7 +5,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.stream.Stream;
 
-/** What the caller of a command learns when a call to the rooms has failed. Stateless. */
+/** Maps a failed room call to the error for the command's caller. Stateless. */
 public final class Failures {
     private Failures() {}
 

@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * The fields of a kind of row, by which requests filter, search and order a list of such rows. Immutable.
  *
  * <pre>{@code
- * Listing<Project> FIELDS = Listing.of("id", Project::id).text("name", Project::name).searching("id", "name");
+ * var FIELDS = ListQuerySchema.of("id", Item::id).text("name", Item::name).searching("id", "name");
  * LogCommand LIST = FIELDS.declare(LogCommand.of(…).at(…).takes("project:string"));
- * Reply list(Request request) { return FIELDS.answer(request, rows, row -> json(row)); }
+ * LogCommandReply list(LogCommandRequest request) { return FIELDS.answer(request, rows, row -> json(row)); }
  * }</pre>
  *
  * <p>An empty text and null are both "no value". The methods that read a request throw INVALID_ARGUMENT or INVALID_CURSOR.

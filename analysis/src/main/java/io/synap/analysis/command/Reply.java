@@ -7,7 +7,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Map;
 
-/** The answer to a {@link Request}. */
+/** The reply to a {@link Request}. */
 public sealed interface Reply {
     /** @param status 0 for that of the command */
     record Value(int status, JsonNode json) implements Reply {}

@@ -1,6 +1,6 @@
 package io.synap.analysis.command;
 
-/** What a caller must be allowed to do with a project: the actions of a grant on {@code logs:PROJECT}. */
+/** The permission that a caller needs on a project: the actions of a grant on {@code logs:PROJECT}. */
 public enum Right {
     READ,
     WRITE,

@@ -14,7 +14,7 @@ import io.synap.analysis.store.LogStore;
 import java.util.List;
 import java.util.Map;
 
-/** Gives the context of an analysis in portions. Thread-safe. */
+/** Returns an analysis' context within a token budget. Thread-safe. */
 public final class ContextCommands {
     /** For a caller that puts the server's address before the link. */
     private static final int ORIGIN_TOKENS = 40;

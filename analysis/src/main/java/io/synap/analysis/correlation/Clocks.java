@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Estimates how far the clocks of several sources differ. It keeps at most about 25 MB. Confined to one thread. */
+/** Estimates the clock skew between sources. It keeps at most about 25 MB. Confined to one thread. */
 final class Clocks {
     static final int SOURCES_MAX = 16;
     private static final int PLACES_MAX = 32_768;
@@ -36,7 +36,7 @@ final class Clocks {
         private final SharedIds ids = new SharedIds();
         private final Moments all = new Moments();
         private final Moments problems = new Moments();
-        /** When each pattern came first. These times are free of the rhythm of timers. */
+        /** When each pattern came first. These times are free of the periodicity of timers. */
         private final Map<String, Long> firsts = new HashMap<>();
         /** The precision of its times. */
         private long stepMillis = 1000;

@@ -3,7 +3,7 @@ package io.synap.analysis.correlation;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
-/** Times in milliseconds. When there are too many, it keeps the latest. Confined to one thread. */
+/** Timestamps in milliseconds. When there are too many, it keeps the latest. Confined to one thread. */
 final class Moments {
     private long[] times = new long[2];
     private int size;

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds a skew by cross-correlation: among all differences between the times of two logs, one is far more frequent than its
- * neighbours. A shared rhythm gives a wide hill and a timer gives many peaks; neither counts. Immutable.
+ * neighbours. A shared periodicity gives a wide hill and a timer gives many peaks; neither counts. Immutable.
  */
 final class SharedEvents {
     private static final int DIFFERENCES_MAX = 400_000;

@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When a source has logged the ids of traces and requests. It keeps those with the lowest hashes, so that all sources keep the same
- * ones. Confined to one thread.
+ * The times at which a source logged trace and request ids. It keeps those with the lowest hashes, so that all sources
+ * keep the same ones. Confined to one thread.
  */
 final class SharedIds {
     private static final int IDS_MAX = 4000;

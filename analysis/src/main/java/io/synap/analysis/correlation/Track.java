@@ -53,7 +53,10 @@ final class Track {
         return next == 0 ? Long.MAX_VALUE : millis - times[next - 1];
     }
 
-    /** The chance that a record follows within the lag, from the rate around this time. So a shared rhythm counts as chance. */
+    /**
+     * The chance that a record follows within the lag, from the rate around this time. So a shared periodicity counts
+     * as chance.
+     */
     double chanceAround(long millis, long startMillis, long endMillis) {
         long reach = Math.max(REACH_MIN * lagMillis, Math.min(REACH * lagMillis, REACH_MILLIS_MAX));
         long from = Math.max(millis - reach, Math.max(startMillis, sinceMillis) - lagMillis);

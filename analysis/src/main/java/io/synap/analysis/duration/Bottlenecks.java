@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Where the time goes: the durations of records, for each pattern and name. Its memory is bounded, and below that bound the order
- * of the records does not matter. Confined to one thread.
+ * Aggregates the durations in records by pattern and name. Its memory is bounded, and below that bound the order of the
+ * records does not matter. Confined to one thread.
  */
 public final class Bottlenecks {
     /** Each takes at most 20 KB. */

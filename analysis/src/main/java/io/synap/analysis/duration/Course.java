@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.SortedMap;
 
 /**
- * How a duration develops over time. It works on the mean logarithm of each step, so a few slow calls change little, and
- * changes are factors. Immutable.
+ * The trend of a duration over time. It works on the mean logarithm of each step, so a few slow calls change little,
+ * and changes are factors. Immutable.
  */
 final class Course {
     private static final int TREND_STEPS_MIN = 8;

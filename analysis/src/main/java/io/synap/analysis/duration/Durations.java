@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the durations of an entry. It never guesses a unit. Confined to one thread. */
+/** Extracts the durations from an entry. It never guesses a unit. Confined to one thread. */
 final class Durations {
     /** 30 days. A greater value is a point in time, such as {@code created_ms}. */
     static final double MILLIS_MAX = 30 * 86_400_000.0;

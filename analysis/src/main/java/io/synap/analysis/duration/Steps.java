@@ -6,8 +6,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A count and a sum for each step of time. The steps get wider when too many are in use, so a single wrong time does not widen
- * them. The order of the values does not matter. Confined to one thread.
+ * A count and a sum for each time step. The steps get wider when too many are in use, so a single wrong time does not
+ * widen them. The order of the values does not matter. Confined to one thread.
  */
 public final class Steps {
     public static final int STEPS_MAX = 120;

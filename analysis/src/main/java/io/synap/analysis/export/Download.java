@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
-/** The answer to one request for an export: its headers, its rows, and the report of its end. Confined to one thread. */
+/** The response to one export request: its headers, its rows, and its completion event. Confined to one thread. */
 final class Download {
     interface Sink {
         void add(Row row) throws IOException;

@@ -8,7 +8,7 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/** Numbers and times as a report shows them. Immutable. */
+/** Formats numbers and times for a report. Immutable. */
 record Figures(ZoneId zone) {
     private static final String DAY = "d MMM uuuu";
 

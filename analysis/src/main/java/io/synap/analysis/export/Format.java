@@ -2,7 +2,7 @@ package io.synap.analysis.export;
 
 import java.util.Locale;
 
-/** The form of an export. */
+/** An export's file format. */
 public enum Format {
     HTML("text/html"),
     JSON("application/json"),

@@ -11,7 +11,10 @@ import io.synap.analysis.parse.Level;
 import io.synap.analysis.report.Report;
 import java.util.List;
 
-/** Writes what the lists of a {@link Page} have: patterns, problems with their suggestions, and findings. Confined to one thread. */
+/**
+ * Renders the list items of a {@link Page}: patterns, problems with their suggestions, and findings. Confined to one
+ * thread.
+ */
 record Items(Markup html, JsonNode document, Report report, Figures figures) {
     void pattern(JsonNode pattern, long most, String kind) {
         long count = pattern.path("count").asLong();

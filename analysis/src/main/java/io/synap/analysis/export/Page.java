@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** The report of an analysis as one page of HTML, without scripts and further files. Confined to one thread. */
+/** Renders an analysis report as a self-contained HTML page without scripts. Confined to one thread. */
 final class Page {
     private static final String STYLE = Resources.text(Page.class, "report.css");
     /** The empty icon keeps a browser from asking for one. */

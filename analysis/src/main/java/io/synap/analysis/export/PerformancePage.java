@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The report of the performance monitor as one page of HTML, without scripts and further files. Confined to one thread. */
+/** Renders the performance monitor's report as a self-contained HTML page without scripts. Confined to one thread. */
 public final class PerformancePage {
     private static final String STYLE =
             Resources.text(Page.class, "report.css") + Resources.text(Page.class, "performance.css");

@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * The records of an export: those that are stored when a reading starts, in the order of their receipt. Unlike a selection for a
+ * Reads the records that are stored when an export's scan starts, in ingestion order. Unlike a selection for a
  * calculation, it notices if any is removed before it is read. Confined to one thread, which may wait.
  */
 final class Records {

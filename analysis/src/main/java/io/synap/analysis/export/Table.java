@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** What an export has as its rows, with their columns in CSV. */
+/** The row type of an export, with its CSV columns. */
 enum Table {
     RECORDS("time=time_ms level source_name logger thread message trace_id pattern_id body attributes id"),
     PATTERNS("pattern_id count category template level severity confidence first=first_ms last=last_ms example"),

@@ -1,4 +1,7 @@
-/** Writes analyses and records as files: a report in HTML, and JSON, JSON lines and CSV. Start at {@code Exports}. */
+/**
+ * Writes analyses and records as files: a report in HTML, and JSON, JSON lines and CSV. Start at
+ * {@code ReportExporter}.
+ */
 @NullMarked
 package io.synap.analysis.export;
 

@@ -22,8 +22,8 @@ import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which line has which pattern, in temporary files. The last line of a log can change the pattern of the first, so nothing can
- * be printed before the end. Confined to one thread.
+ * Spools each line's pattern to temporary files. The last line of a log can change the pattern of the first, so nothing
+ * can be printed before the end. Confined to one thread.
  */
 final class Assignments implements Closeable {
     private static final int BUFFER_BYTES = 64 << 10;

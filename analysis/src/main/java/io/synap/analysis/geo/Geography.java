@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds the place of a request: by a platform's header, else by the configured one, else by its address. Thread-safe. */
+/** Geolocates a request: by a platform's header, else by the configured one, else by its IP address. Thread-safe. */
 public final class Geography {
     private static final Logger LOG = LoggerFactory.getLogger(Geography.class);
 
@@ -89,7 +89,7 @@ public final class Geography {
         return place.isKnown() ? place : locate(ip);
     }
 
-    /** A text that is no IP address has no place; it is never resolved as a name. */
+    /** A text that is no IP address has no location; it is never resolved as a name. */
     public Geo locate(String ip) {
         Database present = database;
         if (present == null || ip.isEmpty()) {

@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Makes places of what headers, services and databases tell. Stateless. */
+/** Parses locations from headers, services and databases. Stateless. */
 public final class Places {
     /** The names of its headers. App Engine has both coordinates in one. */
     private record Platform(String country, String region, String city, String lat, String lon) {}
@@ -44,7 +44,7 @@ public final class Places {
                     "x-appengine-citylatlong",
                     "x-appengine-citylatlong"));
 
-    /** No platform has told a place unless the request has one of these headers. */
+    /** No platform has reported a location unless the request has one of these headers. */
     public static final List<String> HEADERS = Stream.concat(
                     PLATFORMS.stream().map(Platform::country), Stream.of(NETLIFY))
             .toList();

@@ -1,4 +1,4 @@
-/** Finds the place of a request, from its headers or its address. */
+/** Geolocates a request by its headers or its IP address. */
 @NullMarked
 package io.synap.analysis.geo;
 

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 import org.apache.lucene.util.FixedBitSet;
 import org.jspecify.annotations.Nullable;
 
-/** What a record must have to be found. The index decides for most records, and {@link #test} for the others. */
+/** A predicate that a record must match. The index decides for most records, and {@link #test} for the others. */
 interface Condition {
     /**
      * Documents of a segment.

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Where searches and the {@link Feeder} meet: what they wait for, and what it has published. Thread-safe. */
+/** Coordinates searches and the {@link Feeder}: the projects they wait for, and the published view. Thread-safe. */
 final class Demand {
     private final Set<String> wanted = new HashSet<>();
     private View view = View.NONE;
@@ -23,7 +23,7 @@ final class Demand {
      */
     synchronized View view(String project, Predicate<View> isCurrent, Predicate<View> isFar, Duration wait) {
         long start = System.nanoTime();
-        // The feeder takes the wish when it starts a turn, and one turn may not be enough.
+        // The indexer takes the request when it starts a turn, and one turn may not be enough.
         while (!isCurrent.test(view)) {
             if (wanted.add(project)) {
                 notifyAll();
@@ -87,7 +87,7 @@ final class Demand {
         before.close();
     }
 
-    /** Waits for work; false if the feeder must end. */
+    /** Waits for work; false if the indexer must end. */
     synchronized boolean await(long nanos) {
         waitUntil(() -> !wanted.isEmpty() || isSuspect, nanos);
         return !isStopped();

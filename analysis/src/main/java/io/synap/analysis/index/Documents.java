@@ -26,7 +26,8 @@ import org.apache.lucene.util.BytesRef;
 import org.apache.lucene.util.BytesRefBuilder;
 
 /**
- * Makes the document of a record. It has no stored text: {@link #PLACE} leads to the record in its room. Confined to one thread.
+ * Builds a record's Lucene document. It has no stored text: {@link #PLACE} leads to the record in its room. Confined to
+ * one thread.
  *
  * <p>A term of {@link #KEYS} is the name of a field, a zero and the value. A term without a value says that the record has one
  * which is not indexed, so that a search must read the record.

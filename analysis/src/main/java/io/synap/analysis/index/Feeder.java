@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that keeps the index as the rooms are. It looks at all rooms every few seconds, and at once at a project that a
- * search waits for. The index is opened when there is a project. Thread-safe.
+ * The thread that keeps the index in sync with the rooms. It polls all rooms every few seconds, and at once a project
+ * that a search waits for. The index is opened when there is a project. Thread-safe.
  */
 final class Feeder implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Feeder.class);
@@ -231,7 +231,7 @@ final class Feeder implements AutoCloseable {
                 ? before.with(State.PAUSED, "the disk has less free space than logs.index_free_bytes_min")
                 : rebuilds ? before.with(State.REBUILDING, before.rebuiltReason()) : before.with(State.READY, "");
         if (next.state() == State.READY && before.state() != State.READY && before.state() != State.STARTING) {
-            LOG.info("the search index follows the records again");
+            LOG.info("search indexing has resumed");
         }
         report(next);
     }

@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Turns the filters on records into conditions, with the meaning that they have in lists. Confined to one thread, which may wait. */
+/**
+ * Compiles record filters to predicates, with the same semantics as in lists. Confined to one thread, which may wait.
+ */
 final class Filters {
     private static final String PATTERN = "pattern_id";
     /** All patterns can be read for each. */

@@ -3,7 +3,7 @@ package io.synap.analysis.index;
 import java.util.Comparator;
 
 /**
- * The place of a record in the order of time. It stays valid when the index is rebuilt. Immutable.
+ * A record's position in time order. It stays valid when the index is rebuilt. Immutable.
  *
  * @param place in the room; it orders the records of the same time
  */

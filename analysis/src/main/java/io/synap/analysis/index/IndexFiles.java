@@ -117,7 +117,7 @@ final class IndexFiles implements Closeable {
         ConcurrentMergeScheduler merges = new ConcurrentMergeScheduler() {
             @Override
             protected void handleMergeException(Throwable failure) {
-                // The writer has closed itself with this cause, and the feeder reports it.
+                // The writer has closed itself with this cause, and the indexer reports it.
             }
         };
         merges.setMaxMergesAndThreads(4, 1);

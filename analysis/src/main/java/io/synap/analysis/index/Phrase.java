@@ -11,7 +11,7 @@ import org.apache.lucene.util.FixedBitSet;
 import org.apache.lucene.util.StringHelper;
 
 /**
- * Words that follow each other. Immutable.
+ * Matches consecutive words. Immutable.
  *
  * @param words at least one, as {@link Words#of} gives them
  * @param openStart whether the first one can be the end of a longer word

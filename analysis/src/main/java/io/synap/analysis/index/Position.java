@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * How much of the records of a project the index has. It is stored in the commit of Lucene, with the documents. Immutable.
+ * How far a project's records are indexed. It is stored in the commit of Lucene, with the documents. Immutable.
  *
  * @param epoch tells this room from an earlier one of the same name. The time of its creation cannot: it moves with the wall clock
  * @param first the documents of earlier events are deleted

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Brings the documents of one project nearer to its room. Confined to the thread of {@link Feeder}. */
+/** Indexes one project's room incrementally. Confined to the thread of {@link Feeder}. */
 final class ProjectFeed {
     private static final Logger LOG = LoggerFactory.getLogger(ProjectFeed.class);
 

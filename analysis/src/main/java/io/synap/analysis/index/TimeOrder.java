@@ -13,8 +13,8 @@ import org.apache.lucene.util.FixedBitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the documents that a search can find in the order of their times. The index knows the earliest and the latest time of
- * each block of documents, so a block is examined only when the order reaches it. Confined to one thread.
+ * Iterates over a search's candidate documents in time order. The index knows the earliest and the latest time of each
+ * block of documents, so a block is examined only when the order reaches it. Confined to one thread.
  */
 final class TimeOrder {
     private static final int BLOCK_DOCUMENTS = 4096;

@@ -13,8 +13,9 @@ import org.apache.lucene.util.BytesRef;
 import org.apache.lucene.util.BytesRefBuilder;
 
 /**
- * Reads the words of a text, for the index and for queries alike. A word is a run of letters and digits, without case. In scripts
- * that have no blanks, each character is a word. An address, a path or an id is therefore a phrase. Confined to one thread.
+ * Tokenizes text, for the index and for queries alike. A word is a run of letters and digits, without case. In scripts
+ * that have no blanks, each character is a word. An address, a path or an id is therefore a phrase. Confined to one
+ * thread.
  */
 final class Words {
     /** The index has only the start of a longer word. */

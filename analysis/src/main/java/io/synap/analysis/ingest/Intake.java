@@ -153,7 +153,7 @@ public final class Intake {
     }
 
     /**
-     * Appends all lines in one step, and returns when they are on disk. After a failure they are still pending.
+     * Appends all lines atomically, and returns when they are on disk. After a failure they are still pending.
      *
      * @param position where the source continues after these lines; empty if it has none
      * @param last whether the source has ended
@@ -202,7 +202,7 @@ public final class Intake {
         for (Map.Entry<String, String> each : attributes.entrySet()) {
             long left = room - each.getKey().length();
             if (left > 0 && kept.size() < ATTRIBUTES_MAX) {
-                // A long value leaves room for those after it.
+                // A long value leaves capacity for those after it.
                 String value = Chars.cut(each.getValue(), (int) (left + 1) / 2);
                 kept.put(each.getKey(), value);
                 room = left - value.length();

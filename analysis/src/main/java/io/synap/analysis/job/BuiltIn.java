@@ -1,6 +1,6 @@
 package io.synap.analysis.job;
 
-/** The types of job that every server has, each with a schedule of the same name. */
+/** The job types that every server has, each with a schedule of the same name. */
 enum BuiltIn {
     PROCESS_RAW_METRICS("*/15 * * * *", "Folds the waiting records of requests into windows."),
     CLEANUP_LOGS("@daily", "Removes the history of jobs after 30 days, and if told to what was softly deleted."),

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** The work of the built-in jobs. Thread-safe. */
+/** Implements the built-in jobs. Thread-safe. */
 final class Chores {
     private static final String DAYS = "days";
     private static final String DELETED_DAYS = "deleted_days";

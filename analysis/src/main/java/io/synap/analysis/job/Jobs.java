@@ -21,7 +21,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Jobs in a server: their commands, and while it may write the schedules, the history and its own handlers. Thread-safe. */
+/**
+ * The job subsystem: its commands and, on a writable server, the scheduler, the run history and the executor.
+ * Thread-safe.
+ */
 public final class Jobs {
     /** It exists from the first use of jobs on. */
     public static final String ROOM = Ledger.ROOM;
@@ -34,7 +37,7 @@ public final class Jobs {
             .flatMap(List::stream)
             .toList();
 
-    /** The pause after a look at the queues is at least so many times as long as the look, which holds the ledger. */
+    /** The pause after a queue poll is at least so many times as long as the poll, which locks the store. */
     private static final int PAUSE_FACTOR = 4;
 
     /**

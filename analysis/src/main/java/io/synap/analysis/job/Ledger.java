@@ -37,7 +37,8 @@ import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Types, schedules and runs: a compacted room, and a copy of it on the heap. Thread-safe; its methods wait for the server.
+ * Stores job types, schedules and runs in a compacted room, with a copy on the heap. Thread-safe; its methods wait for
+ * the server.
  *
  * <p>A commit is one transaction with the messages that it publishes. The transaction watches the room, so the server refuses it
  * if another leader has written since the copy was read.
@@ -57,7 +58,7 @@ final class Ledger {
     record Result(String id, JsonNode value) implements Item {}
 
     /**
-     * The figures of a type's queue that the history reflects.
+     * The counters of a type's queue that the history reflects.
      *
      * @param reported deliveries since then that the history knows from reports of workers
      * @param exact whether they did not change while the messages were read
@@ -117,7 +118,7 @@ final class Ledger {
         return KINDS.get(kind) + "/" + id;
     }
 
-    /** The copy. Confined to the lock of the ledger. */
+    /** The copy. Confined to the job store's lock. */
     final class Contents {
         private final NavigableMap<String, Stored> items = new TreeMap<>();
         /** By type and group, in the order of their last change. */

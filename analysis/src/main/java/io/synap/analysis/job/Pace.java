@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
-/** When the history looks at the queue of each type: often after a change, and rarely while nothing happens. Thread-safe. */
+/** The poll interval of each job queue: short after a change, and long while the queue is idle. Thread-safe. */
 final class Pace {
     private static final long PAUSE_MILLIS_MIN = 100;
     private static final long PAUSE_MILLIS_MAX = 1000;
@@ -23,7 +23,7 @@ final class Pace {
         this.clock = clock;
     }
 
-    /** Makes a type due. Returns whether its next look would have been later than after the shortest pause. */
+    /** Makes a type due. Returns whether its next poll would have been later than after the shortest pause. */
     synchronized boolean hurry(String type) {
         long now = clock.getAsLong();
         Look before = last.put(type, new Look(now, now, 0));

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Publishes jobs and keeps their history within its bounds. Thread-safe: callers hold the lock of the ledger. */
+/** Publishes jobs and keeps their history within its bounds. Thread-safe: callers hold the job store's lock. */
 final class Runs {
     /** Runs of one commit. A command has at most 1,000 events by default. */
     static final int BATCH_MAX = 100;
@@ -131,7 +131,10 @@ final class Runs {
         return Math.min(room, fitting);
     }
 
-    /** Removes some old runs if the ledger exceeds its share of the memory. False if it is full and has none to remove. */
+    /**
+     * Removes some old runs if the job store exceeds its share of the memory. False if it is full and has none to
+     * remove.
+     */
     boolean freeHistory(Ledger.Contents ledger) {
         if (store.capacity().freeBytes(Ledger.ROOM) > 0) {
             return true;
@@ -146,7 +149,7 @@ final class Runs {
         return !oldest.isEmpty();
     }
 
-    /** Publishes jobs and stores items in one step. */
+    /** Publishes jobs and stores items atomically. */
     void publish(Ledger.Contents ledger, JobType type, List<Job> jobs, List<? extends Ledger.Item> beside) {
         List<Ledger.Item> items = new ArrayList<>(beside);
         if (ledger.find(JobType.class, type.id()).isEmpty()) {
@@ -176,7 +179,7 @@ final class Runs {
                 ledger.record(published);
             }
         } catch (SynapException | SynapClientException refused) {
-            // The jobs are published, so the caller must not get an error. After a restart the watcher finds their
+            // The jobs are published, so the caller must not get an error. After a restart the run tracker finds their
             // messages.
             LOG.warn("the message ids of {} jobs are not stored: {}", published.size(), refused.getMessage());
             published.forEach(ledger::note);
@@ -281,7 +284,7 @@ final class Runs {
         reports.completed(run.recipient(), run.id(), "job", run.is(Run.COMPLETED), data);
     }
 
-    /** Dead runs have a bound of their own, so that completed ones do not displace those that can be redriven. */
+    /** Dead runs have a bound of their own, so that completed ones do not evict those that can be redriven. */
     void trim(Ledger.Contents ledger, JobType type) {
         int most = Math.min(
                 settings.historyMax(),

@@ -67,7 +67,7 @@ final class Scheduler {
                         defaults().stream().filter(each -> each.id().equals(id)).findFirst());
     }
 
-    /** @throws SynapException LIMIT_REACHED if the ledger has no memory for a further schedule */
+    /** @throws SynapException LIMIT_REACHED if the job store has no memory for a further schedule */
     void requireCapacity(Ledger.Contents contents) {
         if (!runs.freeHistory(contents)) {
             throw new SynapException(

@@ -6,7 +6,7 @@ import io.synap.analysis.command.Right;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Leaves fields out of answers: those without a value, and those that the caller may not read. Stateless. */
+/** Omits reply fields that have no value, or that the caller may not read. Stateless. */
 final class Shown {
     private Shown() {}
 

@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Creates, lists, changes and deletes types of jobs. Thread-safe. */
+/** Creates, lists, changes and deletes job types. Thread-safe. */
 final class TypeCommands {
     static final String JOBS = "/api/v1/jobs";
     static final String ONE = JOBS + "/{type}";

@@ -19,8 +19,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Copies what happens in the queues into the history, so that a worker needs only the commands of queues. A message that is
- * gone was acknowledged or removed; the counters of its queue tell which. Confined to one thread.
+ * Polls the job queues and updates the run history, so that a worker needs only queue commands. A message that is gone
+ * was acknowledged or removed; the counters of its queue tell which. Confined to one thread.
  */
 final class Watcher {
     private static final int PAGE_MESSAGES = 250;

@@ -3,7 +3,7 @@ package io.synap.analysis.knowledge;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the heap has of an entry: enough to choose it, and its places in the room. Thread-safe. */
+/** An entry's on-heap summary: enough to select it, and its offsets in the room. Thread-safe. */
 final class Card {
     final String project;
     final String id;

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Suggests entries of the knowledge base. Their vectors choose a few candidates, and a {@link Probe} judges each of those. It
- * loads and starts nothing while there are no entries. Thread-safe; its methods wait.
+ * Suggests entries of the knowledge base. Their vectors choose a few candidates, and a {@link Probe} scores each of
+ * those. It loads and starts nothing while there are no entries. Thread-safe; its methods wait.
  */
 public final class Knowledge implements AutoCloseable {
     /**

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A pattern or a text for which entries are wanted. It tells how well one fits, whatever other entries exist. Immutable. */
+/** Matches entries against a pattern or a text. An entry's score does not depend on other entries. Immutable. */
 final class Probe {
     /** An entry with less is unrelated. */
     private static final double RELEVANCE_MIN = 0.35;

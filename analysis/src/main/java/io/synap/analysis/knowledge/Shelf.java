@@ -102,7 +102,7 @@ final class Shelf {
         return Optional.ofNullable(card).filter(found -> exists(found.project));
     }
 
-    /** The entry as it was when the card was made, or with later votes. Empty if it was hidden or removed since. */
+    /** The entry as it was when the summary was made, or with later votes. Empty if it was hidden or removed since. */
     Optional<Entry> read(Card card) {
         Optional<Card> latest = Optional.of(card);
         for (int attempt = 0; attempt < ATTEMPTS_MAX && latest.isPresent(); attempt++) {
@@ -216,8 +216,9 @@ final class Shelf {
     }
 
     /**
-     * Reads the further events. It reads all again if some were removed by another server, or with an unknown outcome. If changes
-     * overtake each attempt, a card of a removed entry can stay until the next call; {@link #read} finds nothing for it.
+     * Reads the further events. It reads all again if some were removed by another server, or with an unknown outcome.
+     * If changes overtake each attempt, a summary of a removed entry can stay until the next call; {@link #read} finds
+     * nothing for it.
      */
     private void refresh() {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {

@@ -4,7 +4,7 @@ import java.util.SortedMap;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
-/** One run of a metric query, with what it has used of its limits. Memory is never given back, so it limits the work too. */
+/** One evaluation of a metric query, with its resource usage. Memory is never released, so it limits the work too. */
 final class Evaluation {
     /** Visits of a sample by functions that look at every sample in every window. */
     static final long VISITS_MAX = 50_000_000;

@@ -10,7 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The parsers {@code json} and {@code unpack}. What they have found before a mistake in a line stays. Stateless. */
+/** The parsers {@code json} and {@code unpack}. Labels extracted before a syntax error are kept. Stateless. */
 final class JsonStages {
     private static final String ERROR = "JSONParserErr";
 

@@ -4,7 +4,7 @@ import io.synap.protocol.error.SynapException;
 import java.util.List;
 import java.util.function.IntPredicate;
 
-/** Cuts a query into tokens, one at a time, so that the first mistake is the one that is reported. */
+/** Tokenizes a query lazily, so that the first syntax error is the one reported. */
 final class Lexer {
     /** A QUANTITY is a number with a unit; a RANGE is a text in square brackets. */
     enum Kind {

@@ -6,7 +6,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The answer to a log query.
+ * The result of a log query.
  *
  * @param lines in the order that was asked for
  * @param isPartial the limit of time or of memory has ended the query before its limit of lines

@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reads a metric query. */
+/** Parses a metric query. */
 final class MetricParser {
     private final Tokens tokens;
     private final List<Pipeline> pipelines = new ArrayList<>();

@@ -4,7 +4,7 @@ import java.math.BigDecimal;
 import java.util.List;
 
 /**
- * The answer to a metric query.
+ * The result of a metric query.
  *
  * @param series sorted by labels, unless an instant query sorts them; each has a value at one step at least
  * @param isScalar the query consists of numbers; it has one series without labels

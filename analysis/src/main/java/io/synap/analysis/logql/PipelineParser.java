@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Reads a selector and its stages. */
+/** Parses a selector and its stages. */
 final class PipelineParser {
     private static final Pattern COLOR =
             Pattern.compile("[\\x1b\\x9b](\\[[0-?]*[ -/]*[@-~]|\\][^\\x07]{0,256}\\x07|[(#][0-9A-B])");

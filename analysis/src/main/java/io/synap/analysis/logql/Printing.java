@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Writes the values of templates as Go does. Methods throw IllegalArgumentException for what they cannot write. Stateless. */
+/** Formats template values as Go does. Methods throw IllegalArgumentException for what they cannot write. Stateless. */
 final class Printing {
     /** The parts of Go's layouts of time, the longer before the shorter, each with its pattern in Java. */
     private static final List<String> LAYOUT = List.of(

@@ -4,7 +4,10 @@ import java.math.BigDecimal;
 import java.util.Locale;
 import java.util.Map;
 
-/** Reads numbers, durations and sizes as Loki does. Every method throws IllegalArgumentException for another text. Stateless. */
+/**
+ * Parses numbers, durations and sizes as Loki does. Every method throws IllegalArgumentException for another text.
+ * Stateless.
+ */
 public final class Quantities {
     private static final int LENGTH_MAX = 400;
     private static final long DAY_NANOS = 86_400_000_000_000L;

@@ -4,7 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
-/** Strings in the syntax of Go. Stateless. */
+/** Go's string literals. Stateless. */
 final class Quoted {
     private static final String LETTERS = "abfnrtv\\\"";
     private static final String MEANINGS = "\007\b\f\n\r\t\013\\\"";

@@ -2,7 +2,7 @@ package io.synap.analysis.logql;
 
 import io.synap.protocol.error.SynapException;
 
-/** The times at which a metric query has values. */
+/** The evaluation timestamps of a metric query. */
 public record Steps(long startNanos, long stepNanos, int count) {
     /** As in Loki, this many steps can follow the first time. */
     public static final int STEPS_MAX = 11_000;

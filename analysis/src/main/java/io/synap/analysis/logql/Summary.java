@@ -1,6 +1,6 @@
 package io.synap.analysis.logql;
 
-/** What a function must know of some values. Summaries of neighbouring values merge into that of all of them. */
+/** A partial aggregate of samples. Adjacent aggregates can be merged. */
 final class Summary {
     /** The functions that need no more than a summary. */
     enum Fold {

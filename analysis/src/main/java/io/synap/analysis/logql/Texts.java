@@ -1,6 +1,9 @@
 package io.synap.analysis.logql;
 
-/** What templates do with texts. A result above {@link Template#LENGTH_MAX} is refused before it is made. Stateless. */
+/**
+ * The string functions of templates. A result above {@link Template#LENGTH_MAX} is refused before it is made.
+ * Stateless.
+ */
 final class Texts {
     private Texts() {}
 

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Supplier;
 
-/** The parsers' place in a query, and the limits of its size. Keywords match in any case of letters. */
+/** The parsers' position in a query, and its size limits. Keywords are case-insensitive. */
 final class Tokens {
     static final int LENGTH_MAX = 32_768;
     static final int DEPTH_MAX = 64;

@@ -8,7 +8,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.Map;
 
-/** The JSON of an answer while it is written. It has a limit, and counts for the heap of requests. Confined to one thread. */
+/** Buffers a JSON response. It is bounded, and counts against the request heap budget. Confined to one thread. */
 final class Answer extends ByteArrayOutputStream {
     private static final int BYTES_MAX = 16 << 20;
 

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A request that may read its project. Confined to one thread, which may wait.
+ * A request authorized for its project. Confined to one thread, which may wait.
  *
  * @param out is inside the object of the answer
  */

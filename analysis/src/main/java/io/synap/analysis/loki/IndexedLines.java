@@ -30,8 +30,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a project as the lines of one LogQL query, such as {@code LogQl.parse(text).metrics(lines, Steps.at(now))}. Its
- * methods throw PROJECT_NOT_FOUND. Confined to one thread, which may wait.
+ * The records of a project as the lines of one LogQL query, such as {@code LogQlQuery.parse(text).metrics(lines,
+ * QueryTimeSteps.at(now))}. Its methods throw PROJECT_NOT_FOUND. Confined to one thread, which may wait.
  */
 public final class IndexedLines implements Lines {
     /** Grafana groups its histogram by these. */

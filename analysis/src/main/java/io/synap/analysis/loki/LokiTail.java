@@ -17,7 +17,7 @@ public final class LokiTail {
     /** Below the root, and below a project. */
     public static final String PATH = LokiApi.ROOT + "tail";
 
-    /** As the catalogue of commands has them. */
+    /** As the command catalogue has them. */
     public static final String ARGUMENTS = "query:string start?:string since?:string limit?:integer delay_for?:string";
 
     /** Gives each line as a stream with one entry. */

@@ -72,7 +72,7 @@ final class Patterns {
                 .toList();
         Map<String, String> templates = new HashMap<>();
         greatest.forEach(each -> templates.put(each.getKey().id(), each.getValue().template));
-        // Only these get their present templates, because the heap has no room for all patterns in each request.
+        // Only these get their present templates, because the heap has no capacity for all patterns in each request.
         stored.summaries().forEach(each -> templates.replace(each.id(), each.template()));
         call.data()
                 .writeObject(greatest.stream()

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 
-/** Answers LogQL queries. Stateless. */
+/** Executes LogQL queries. Stateless. */
 final class Queries {
     private Queries() {}
 

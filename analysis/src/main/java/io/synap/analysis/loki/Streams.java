@@ -10,7 +10,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Answers about streams and their labels, from the index alone. Stateless. */
+/** Serves stream and label queries from the index alone. Stateless. */
 final class Streams {
     private record DetectedLabel(String label, int cardinality) {}
 

@@ -16,7 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The bytes of lines by groups of streams, from the index alone. Confined to one thread, which may wait. */
+/** Log volume in bytes by stream group, from the index alone. Confined to one thread, which may wait. */
 final class Volumes {
     private static final long POINTS_MAX = 500_000;
 

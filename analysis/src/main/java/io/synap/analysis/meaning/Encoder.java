@@ -1,7 +1,7 @@
 package io.synap.analysis.meaning;
 
 /**
- * Makes vectors of texts, so that texts of similar meaning have similar vectors. Thread-safe.
+ * Embeds texts as vectors, so that texts of similar meaning have similar vectors. Thread-safe.
  *
  * <p>A jar in the model's folder can provide one as a service; see {@link java.util.ServiceLoader}.
  */

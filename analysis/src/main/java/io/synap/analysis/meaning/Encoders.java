@@ -13,7 +13,7 @@ import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 import org.slf4j.LoggerFactory;
 
-/** Finds the encoder of a node. Stateless. */
+/** Loads a node's encoder. Stateless. */
 final class Encoders {
     private Encoders() {}
 

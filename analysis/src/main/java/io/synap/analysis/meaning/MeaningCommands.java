@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The command that finds patterns for a question. Thread-safe. */
+/** The semantic search command. Thread-safe. */
 public final class MeaningCommands {
     private record Row(
             String id,

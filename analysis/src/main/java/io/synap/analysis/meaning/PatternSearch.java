@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the patterns of a project that answer a question. A node has one. It loads and starts nothing before the first
- * question. Thread-safe; its methods wait.
+ * Semantic search over a project's patterns. A node has one. It loads and starts nothing before the first query.
+ * Thread-safe; its methods wait.
  */
 public final class PatternSearch implements AutoCloseable {
     /**
@@ -94,7 +94,8 @@ public final class PatternSearch implements AutoCloseable {
      * Reads all patterns of the project once, within a time limit. Ignored patterns are not found.
      *
      * @param limit more than {@link #LIMIT_MAX} gives worse matches
-     * @throws io.synap.protocol.error.SynapException PROJECT_NOT_FOUND; INVALID_ARGUMENT if the question has no word or is too long
+     * @throws io.synap.protocol.error.SynapException PROJECT_NOT_FOUND; INVALID_ARGUMENT if the query has no word or is
+     * too long
      */
     public Result find(String project, String question, int limit) {
         return search(project, null, question, limit);

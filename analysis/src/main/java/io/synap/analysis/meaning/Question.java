@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The terms of a question, and the other words that can stand for them. Immutable. */
+/** A query's terms and their synonyms. Immutable. */
 final class Question {
     /** A phrase that counts as a part of an occurrence of a term. */
     private record Synonym(List<String> stems, int term, double weight) {}

@@ -11,11 +11,11 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ranks patterns for one question by BM25 and by similarity, and fuses the two ranks. It sees each pattern once and keeps only
- * the best. Confined to one thread.
+ * Ranks patterns for one query by BM25 and by similarity, and fuses the two ranks. It sees each pattern once and keeps
+ * only the best. Confined to one thread.
  */
 final class Ranking {
-    /** @param matches how well it has each term of the question */
+    /** @param matches how well it has each term of the query */
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
     private record Candidate(
             PatternSummary pattern, double[] matches, long terms, double similarity, boolean hasVector) {}
@@ -25,7 +25,7 @@ final class Ranking {
 
     private static final double K1 = 1.2;
 
-    /** Lower than the usual 0.75, with which a template of one word beats one that has most of the question. */
+    /** Lower than the usual 0.75, with which a template of one word beats one that has most of the query. */
     private static final double B = 0.2;
 
     /** The usual constant of reciprocal rank fusion. */
@@ -42,7 +42,7 @@ final class Ranking {
         patternsWithTerm = new double[question.size()];
     }
 
-    /** @param similarity 0 if it has no vector, or nothing in common with the question */
+    /** @param similarity 0 if it has no vector, or nothing in common with the query */
     void add(PatternSummary pattern, String text, double similarity, boolean hasVector) {
         List<String> stems = Words.stems(text);
         double[] matches = question.matches(stems);

@@ -7,10 +7,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The vectors of patterns, by project and text, within a limit. Thread-safe.
+ * A bounded cache of pattern embeddings, by project and text. Thread-safe.
  *
- * <p>A project displaces the projects that were searched longest ago, but never its own vectors: a search reads all its
- * patterns, so it would displace each vector before the next use.
+ * <p>A project evicts the projects that were searched longest ago, but never its own vectors: a search reads all its
+ * patterns, so it would evict each vector before the next use.
  */
 final class Vectors {
     private static final class Entry {
@@ -62,7 +62,7 @@ final class Vectors {
         return entry.vector;
     }
 
-    /** Returns false if the project's own vectors leave no room for it. */
+    /** Returns false if the project's own vectors leave no capacity for it. */
     synchronized boolean put(String project, String text, byte[] vector) {
         Entry entry = new Entry(vector, round);
         for (Iterator<Map.Entry<String, Map<Long, Entry>>> oldest =

@@ -17,7 +17,10 @@ public final class WordEncoder implements Encoder {
     /** Of all runs of a stem together. They find misspelt, shortened and joined words. */
     private static final double RUNS_WEIGHT = 0.6;
 
-    /** Each text counts as if it had about eight more words that no other has. Else the shortest would be similar to most questions. */
+    /**
+     * Each text counts as if it had about eight more words that no other has. Else the shortest would be similar to
+     * most queries.
+     */
     private static final double PADDING = 15;
 
     private static final int RUN_CHARS = 4;

@@ -1,4 +1,4 @@
-/** Finds the patterns that answer a question, by their words and by their meaning. */
+/** Semantic search over patterns, by keywords and by embeddings. */
 @NullMarked
 package io.synap.analysis.meaning;
 

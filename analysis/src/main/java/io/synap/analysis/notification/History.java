@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The changes of the alerts of a project: a room with one event for each. Stateless. */
+/** A project's alert transitions: a room with one event for each. Stateless. */
 final class History {
     private static final int EVENTS_MAX = 10_000;
     private static final int BYTES_MAX = 4 << 20;

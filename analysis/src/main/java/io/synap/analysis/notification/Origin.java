@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * What has a condition, such as a rule, and how it notifies. Immutable.
+ * The owner of a condition, such as a rule, and how it notifies. Immutable.
  *
  * @param labels for receivers and silences, beside those of a group
  * @param forMs how long a condition must hold before its alert fires

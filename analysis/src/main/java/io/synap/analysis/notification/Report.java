@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The changes of one evaluation. Its origin stores it before {@link Channels#publish} gets it, so that it keeps its id after a
- * crash. Immutable.
+ * The transitions of one evaluation. Its origin stores it before {@link Channels#publish} gets it, so that it keeps its
+ * id after a crash. Immutable.
  *
  * @param groupsOmitted groups for which the condition holds and that are not tracked
  */

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * For some time, no notification of the alerts that have certain labels. Immutable.
+ * Mutes the alerts with certain labels for some time. Immutable.
  *
  * @param matchers an alert must have all these labels; an empty value stands for a missing label
  */

@@ -2,7 +2,9 @@ package io.synap.analysis.parse;
 
 import java.util.Arrays;
 
-/** Reads the Common Log Format and the combined one. The message starts with the request, and the status decides the level. */
+/**
+ * Parses the Common and Combined Log Formats. The message starts with the request, and the status decides the level.
+ */
 final class AccessLog {
     /** The client, the identity and the user; a virtual host can stand before them. */
     private static final int WORDS_MIN = 3;
@@ -11,7 +13,7 @@ final class AccessLog {
 
     private AccessLog() {}
 
-    /** Whether the line has that format; if not, the draft is unchanged. */
+    /** Whether the line has that format; if not, the builder is unchanged. */
     static boolean read(String line, Draft draft, Times times) {
         int close = line.indexOf("] \"");
         int open = close < 0 ? -1 : line.lastIndexOf('[', close);

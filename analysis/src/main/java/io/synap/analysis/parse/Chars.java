@@ -2,7 +2,7 @@ package io.synap.analysis.parse;
 
 import java.util.HexFormat;
 
-/** Steps over the characters of a line. An index may be beyond its end. */
+/** Scans the characters of a line. An index may be beyond its end. */
 public final class Chars {
     private static final char ESCAPE = 0x1b;
     private static final int COLOUR_CHARS_MAX = 32;

@@ -1,8 +1,8 @@
 package io.synap.analysis.parse;
 
 /**
- * The first columns of a line, which it finds on demand. Blanks separate them, but a time or a pair of brackets is one column
- * with all its blanks. Confined to one thread.
+ * Splits off the first columns of a line, on demand. Blanks separate them, but a time or a pair of brackets is one
+ * column with all its blanks. Confined to one thread.
  */
 final class Columns {
     enum Kind {
@@ -167,7 +167,7 @@ final class Columns {
         return open >= from && open < to - 2 && line.charAt(open) == '[' && line.charAt(to - 1) == ']' ? open : -1;
     }
 
-    /** Gives the time, the level, the logger and the thread in so many columns to a draft. */
+    /** Gives the time, the level, the logger and the thread in so many columns to a builder. */
     void giveTo(Draft draft, int columns) {
         boolean hasLevel = false;
         for (int i = 0; i < columns; i++) {

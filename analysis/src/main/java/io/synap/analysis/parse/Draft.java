@@ -99,7 +99,7 @@ final class Draft {
         }
     }
 
-    /** Takes the fields of a draft that is not used any more. */
+    /** Takes the fields of a builder that is not used any more. */
     void takeFields(Draft other) {
         if (fields == null) {
             fields = other.fields;

@@ -105,7 +105,7 @@ final class Fields {
         return found[Role.MESSAGE.ordinal()];
     }
 
-    /** @param takesMessage false if the draft has its message */
+    /** @param takesMessage false if the builder has its message */
     void giveTo(Draft draft, Times times, boolean takesMessage) {
         draft.takeFields(others);
         // Values such as "level=3 time=1772359200" in the message of another format are not about the entry.

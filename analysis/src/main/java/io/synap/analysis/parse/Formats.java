@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the format of each line by its first characters. A line with a known format is parsed in the same way whatever lines came
- * before it. Confined to one thread.
+ * Detects each line's format by its first characters. A line with a known format is parsed in the same way whatever
+ * lines came before it. Confined to one thread.
  */
 final class Formats {
     /** Formats in formats, as in klog in syslog in Docker's JSON. */
@@ -29,7 +29,7 @@ final class Formats {
         this.headers = headers;
     }
 
-    /** The draft of a text. If that is JSON or wraps a line, it is read so far. */
+    /** The builder of a text. If that is JSON or wraps a line, it is read so far. */
     Draft open(String text) {
         String plain = Chars.withoutColours(Chars.at(text, 0) == '\uFEFF' ? text.substring(1) : text);
         Draft draft = new Draft(Chars.firstLine(plain));

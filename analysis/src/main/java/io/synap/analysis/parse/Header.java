@@ -3,7 +3,7 @@ package io.synap.analysis.parse;
 import io.synap.analysis.parse.Columns.Kind;
 
 /**
- * What the lines of a program have before their message: time, level, host, thread, logger. Immutable.
+ * The prefix before the message in a program's lines: time, level, host, thread, logger. Immutable.
  *
  * @param separator stands between the columns; a blank for any run of blanks
  * @param columns how many the header has
@@ -17,7 +17,7 @@ record Header(char separator, int columns, char closing) {
     static final int TAG_BLANKS_MAX = 3;
 
     /**
-     * Takes the header from the message of a draft. A line with too few columns is all message.
+     * Takes the header from the message of a builder. A line with too few columns is all message.
      *
      * @param line has the columns of that message, between blanks
      */

@@ -170,7 +170,7 @@ final class Headers {
         return true;
     }
 
-    /** Takes the header from the message of a draft. */
+    /** Takes the header from the message of a builder. */
     void read(int key, Columns line, Draft draft) {
         // Where most lines have no time, one that has it shows it in its message.
         int used = key == LATE_TIME && withLateTime < withoutTime ? NO_TIME : key;

@@ -1,6 +1,6 @@
 package io.synap.analysis.parse;
 
-/** Reads a line that is a JSON object. A line that was cut keeps what it has before the cut. Confined to one thread. */
+/** Parses a line that is a JSON object. A truncated line keeps the fields before the cut. Confined to one thread. */
 final class JsonLine {
     static final String FORMAT = "json";
 
@@ -17,9 +17,9 @@ final class JsonLine {
     }
 
     /**
-     * Whether the text from this index on is an object; if not, the draft is unchanged.
+     * Whether the text from this index on is an object; if not, the builder is unchanged.
      *
-     * @param takesMessage false if the draft has its message
+     * @param takesMessage false if the builder has its message
      */
     static boolean read(String text, int start, Draft draft, Times times, boolean takesMessage) {
         if (Chars.at(text, start) != '{' || Chars.at(text, Chars.blanksEnd(text, start + 1)) != '"') {

@@ -4,7 +4,7 @@ import io.synap.analysis.parse.Columns.Kind;
 import java.util.List;
 import java.util.Locale;
 
-/** The layouts of text that one line proves. Each method changes the draft only if the line has its layout. */
+/** Parses text layouts that one line identifies. Each method changes the builder only if the line has its layout. */
 final class Layouts {
     static final String GO = "go";
 
@@ -132,7 +132,7 @@ final class Layouts {
         return end(line, 0, Header.FORMAT, draft);
     }
 
-    /** Whether the line is the second one of java.util.logging, {@code INFO: message}, and completes this draft. */
+    /** Whether the line is the second one of java.util.logging, {@code INFO: message}, and completes this builder. */
     static boolean julMessage(String line, Draft draft) {
         int end = draft.awaitsLevel ? Chars.lettersEnd(line, 0) : 0;
         draft.awaitsLevel = false;

@@ -1,14 +1,14 @@
 package io.synap.analysis.parse;
 
-/** Reads pairs of key=value. */
+/** Parses key=value pairs. */
 final class Logfmt {
     private Logfmt() {}
 
     /**
-     * Whether the text from this index on consists of pairs; if not, the draft is unchanged. Pairs without a message stay the
-     * message.
+     * Whether the text from this index on consists of pairs; if not, the builder is unchanged. Pairs without a message
+     * stay the message.
      *
-     * @param takesMessage false if the draft has its message
+     * @param takesMessage false if the builder has its message
      */
     static boolean read(String text, int start, Draft draft, Times times, boolean takesMessage) {
         if (equalsAt(text, start) < 0) {

@@ -8,8 +8,8 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 
 /**
- * Reads a time in one of the shapes that logs have. A time is in nanoseconds since 1970, and 0 stands for none, also for one
- * before 1970 or after 2261. An instance has the parts of the time that it found last; it is confined to one thread.
+ * Parses the timestamp formats of logs. A time is in nanoseconds since 1970, and 0 stands for none, also for one before
+ * 1970 or after 2261. An instance has the parts of the time that it found last; it is confined to one thread.
  */
 public final class Times {
     /** How the date is written. */

@@ -2,7 +2,7 @@ package io.synap.analysis.parse;
 
 import java.util.Locale;
 
-/** Finds the ids of a trace and a span in text. */
+/** Extracts trace and span ids from text. */
 final class TraceIds {
     private static final int TRACE_CHARS = 32;
     private static final int SPAN_CHARS = 16;

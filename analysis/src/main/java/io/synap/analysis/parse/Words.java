@@ -1,6 +1,6 @@
 package io.synap.analysis.parse;
 
-/** A small set of short ASCII words, in any case. A search allocates nothing. Immutable, thread-safe. */
+/** A small case-insensitive set of short ASCII words. A search allocates nothing. Immutable, thread-safe. */
 public final class Words {
     /** The English names of the months, a group for each; the weekdays are the last group. */
     public static final Words DATES =

@@ -14,7 +14,7 @@ final class Contexts {
     /** Further ones are not learned; their patterns then need the usual evidence. */
     private static final int COUNT_MAX = 4_096;
 
-    /** Values leave room for pairs, here and in each pattern. */
+    /** Values leave capacity for pairs, here and in each pattern. */
     private static final int COUNT_WITH_VALUES_MAX = 3_072;
 
     private static final int PATTERN_VALUES_MAX = 12;

@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** Applies an {@link Edit} to the pages of a book. It checks everything before it changes anything. Confined to the book's thread. */
+/**
+ * Applies an {@link Edit} to a registry's patterns. It checks everything before it changes anything. Confined to the
+ * registry's thread.
+ */
 final class Editor {
     /** Edited patterns are never evicted. */
     static final int EDITED_MAX = 400;
@@ -46,7 +49,7 @@ final class Editor {
         }
     }
 
-    /** The page with this id or former id; for a part of a merged pattern, its first part. */
+    /** The tracked pattern with this id or former id; for a part of a merged pattern, its first part. */
     private Page find(String id) {
         long hash = Longs.ofId(StoredPatterns.checkId(id));
         Page page = pages.get(hash);

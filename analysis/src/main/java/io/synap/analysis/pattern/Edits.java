@@ -1,7 +1,7 @@
 package io.synap.analysis.pattern;
 
 /**
- * What users have done to a pattern. Immutable.
+ * The user edits of a pattern. Immutable.
  *
  * @param name empty for none
  * @param mergedInto the id of the merged pattern that it is a part of, which is its own for the first part; else empty

@@ -11,8 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The distribution of the numbers among the values of a variable. The key of a bucket is a float without its lowest bits; one more
- * is dropped when there are too many buckets. Confined to one thread.
+ * The distribution of a variable's numeric values. The key of a bucket is a float without its lowest bits; one more is
+ * dropped when there are too many buckets. Confined to one thread.
  */
 final class Numbers {
     /** @param unit ms, bytes, % or empty */

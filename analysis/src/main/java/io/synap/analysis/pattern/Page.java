@@ -5,10 +5,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A pattern in a {@link PatternBook}. Its statistics are objects while it is open, and compressed otherwise. {@link Pages} opens
- * and closes it. Confined to the book's thread.
+ * and closes it. Confined to the registry's thread.
  */
 final class Page {
-    /** What an open page has ready for the next entry. */
+    /** What an open tracked pattern has ready for the next entry. */
     static final class Open {
         final Statistics statistics;
         final PatternBook.Mined mined;
@@ -25,7 +25,7 @@ final class Page {
     /** The ids of further patterns that it replaces lead nowhere. */
     private static final int FORMER_IDS_MAX = 256;
 
-    /** The object, its entry in the book's table and the header of its array. */
+    /** The object, its entry in the registry's table and the header of its array. */
     private static final int FIXED_BYTES = 136;
 
     private static final int OPEN_BYTES = 150;

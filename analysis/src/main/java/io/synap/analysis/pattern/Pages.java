@@ -13,7 +13,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The pages of a {@link PatternBook}: which are open, which must be stored, and how much heap they take. Confined to its thread. */
+/**
+ * The patterns of a {@link PatternBook}: which are open, which are dirty, and their heap usage. Confined to its thread.
+ */
 final class Pages {
     private static final int SET_ENTRY_BYTES = 56;
 
@@ -70,7 +72,7 @@ final class Pages {
         });
     }
 
-    /** Opens a page in order to change it. It stays open until the next call. */
+    /** Opens a tracked pattern in order to change it. It stays open until the next call. */
     Page.Open change(Page page) {
         if (!page.isChanged) {
             page.isChanged = true;
@@ -89,7 +91,7 @@ final class Pages {
         return ready;
     }
 
-    /** Closes a page if the open ones take more than this, and returns whether it has. */
+    /** Closes a tracked pattern if the open ones take more than this, and returns whether it has. */
     boolean closeOneAbove(long bytesMax) {
         if (openBytes <= bytesMax) {
             return false;
@@ -101,7 +103,7 @@ final class Pages {
         return true;
     }
 
-    /** Counts the heap of a page that has changed. */
+    /** Counts the heap of a tracked pattern that has changed. */
     void measure(Page page) {
         int grown = page.measure() - page.bytes;
         page.bytes += grown;

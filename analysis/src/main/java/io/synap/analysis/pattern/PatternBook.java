@@ -13,7 +13,7 @@ public final class PatternBook {
     public record Mined(String id, String template) {}
 
     /**
-     * What must be stored, in one step.
+     * What must be stored atomically.
      *
      * @param changed the stored form of each pattern, by id
      * @param removed the ids of patterns that were merged or evicted, and are not in {@code changed}
@@ -24,7 +24,7 @@ public final class PatternBook {
     /** So many values of a split variable get patterns of their own. The others stay with the split pattern. */
     static final int SPLIT_VALUES_MAX = 50;
 
-    /** An empty book with its miner. */
+    /** An empty registry with its miner. */
     private static final int FIXED_BYTES = 2_200;
 
     /** A busy pattern is measured after so many entries. */
@@ -51,7 +51,7 @@ public final class PatternBook {
         this.pages = new Pages(bytesMax / 8);
     }
 
-    /** The book decides what is evicted, because it knows the statistics and the edits. */
+    /** The registry decides what is evicted, because it knows the statistics and the edits. */
     private Miner newMiner() {
         return new Miner(Long.MAX_VALUE, ended -> {
             if (ended.current() != ended) {
@@ -71,7 +71,7 @@ public final class PatternBook {
      *
      * @param timeMillis the time of the entry, which can be wrong by years
      * @param receivedMillis when the server received it
-     * @param level as {@code Level.text()}
+     * @param level as {@code LogEntryLevel.text()}
      * @param body the whole entry, for examples
      */
     public Mined add(String message, long timeMillis, long receivedMillis, String level, String body) {
@@ -113,7 +113,7 @@ public final class PatternBook {
         return wasFirst;
     }
 
-    /** The page of a pattern, after the merges that the miner has just made. */
+    /** The tracked form of a pattern, after the merges that the miner has just made. */
     private Page pageOf(LogPattern pattern) {
         Page page = pages.get(pattern.hash());
         if (page == null) {
@@ -123,7 +123,7 @@ public final class PatternBook {
             var _ = pages.change(page);
             page.widen(pattern.pieces());
             for (LogPattern each : merged) {
-                // The pattern of this very message has no page.
+                // The pattern of this very message is not tracked.
                 Page narrower = pages.get(each.hash());
                 if (narrower != null) {
                     page.absorb(narrower);

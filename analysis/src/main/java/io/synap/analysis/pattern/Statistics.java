@@ -16,7 +16,7 @@ import net.jpountz.lz4.LZ4DecompressorWithLength;
 import net.jpountz.lz4.LZ4Factory;
 
 /**
- * What is known about the entries of a pattern. All of it is bounded. Most patterns are kept in their stored form, so that is
+ * The statistics of a pattern's entries. All are bounded. Most patterns are kept in their stored form, so that is
  * small: JSON arrays, compressed with LZ4. A later version can add elements at their ends. Confined to one thread.
  */
 final class Statistics {

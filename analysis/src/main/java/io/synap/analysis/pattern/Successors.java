@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 
-/** Collects which ids lead to other patterns. Confined to one thread. */
+/** Collects the ids that redirect to other patterns. Confined to one thread. */
 final class Successors {
     /** @param mergedInto empty if the pattern is in no merge */
     private record Links(String mergedInto, List<String> formerIds) {}

@@ -2,7 +2,7 @@ package io.synap.analysis.pattern;
 
 import io.synap.analysis.parse.Chars;
 
-/** Cuts, hashes and weighs the texts that patterns keep. */
+/** Truncates, hashes and sizes the strings of patterns. */
 final class Texts {
     private static final int STRING_BYTES = 40;
 

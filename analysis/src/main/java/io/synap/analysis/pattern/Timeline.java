@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts over time, in a bounded number of buckets. An entry counts in a minute; when there are too many minutes, some become an
- * hour, and so on. Entries have three lanes by the distance of their time from their receipt, and no lane takes room from
- * another. So wrong clocks and old files leave the present as it is. Confined to one thread.
+ * Counts over time, in a bounded number of buckets. An entry counts in a minute; when there are too many minutes, some
+ * become an hour, and so on. Entries have three lanes by the distance of their time from their receipt, and no lane
+ * takes capacity from another. So wrong clocks and old files leave the present as it is. Confined to one thread.
  */
 final class Timeline {
     /** Buckets can overlap, but each entry is in one. */

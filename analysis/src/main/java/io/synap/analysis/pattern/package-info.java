@@ -1,4 +1,4 @@
-/** Finds the patterns of log messages. {@code Masker} makes tokens, and {@code Miner} groups them. */
+/** Finds the patterns of log messages. {@code VariableMasker} makes tokens, and {@code PatternMiner} groups them. */
 @NullMarked
 package io.synap.analysis.pattern;
 

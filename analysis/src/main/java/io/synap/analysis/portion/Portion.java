@@ -19,14 +19,16 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a result that fits into a budget of tokens. Confined to one thread.
+ * Fits a result into a token budget. Confined to one thread.
  *
- * <p>A result is an object. Its arrays are its <em>lists</em>, each with the most important row first, and the lists take turns. Its
- * other members are in every portion. Long texts, and large values within rows, are cut and marked. The members {@code link} and
- * {@code advice} are the server's own words: they stand beside the data, and are left out rather than cut.
+ * <p>A result is an object. Its arrays are its <em>lists</em>, each with the most important row first, and the lists
+ * take turns. Its other members are in every chunk. Long texts, and large values within rows, are cut and marked. The
+ * members {@code link} and {@code advice} are the server's own words: they stand beside the data, and are left out
+ * rather than cut.
  *
- * @param json what a model reads; it has {@code notice}, the result in {@code data}, {@code tier} and {@code tokens}; if rows follow, also {@code cursor}
- *     and {@code more}, and in {@code omitted} their number for each list as far as it is known
+ * @param json what a model reads; it has {@code notice}, the result in {@code data}, {@code tier} and {@code tokens};
+ * if rows follow, also {@code cursor} and {@code more}, and in {@code omitted} their number for each list as far as it
+ * is known
  * @param rows how many it has; at least 1 if the result has any
  * @param isWhole whether the last row of the result is among them
  */
@@ -57,10 +59,10 @@ public record Portion(ObjectNode json, int rows, boolean isWhole) {
     private record Row(String list, JsonNode value) {}
 
     /**
-     * A portion of a result that is the same at each call.
+     * A chunk of a result that is the same at each call.
      *
      * @param subject the start of each cursor, for what the caller needs to find the result again
-     * @param cursor of the portion before it; null for the first
+     * @param cursor of the chunk before it; null for the first
      * @throws SynapException INVALID_CURSOR, also if the result has changed; INVALID_ARGUMENT if the budget is too small
      */
     public static Portion of(ObjectNode result, Tier tier, int budget, String subject, @Nullable String cursor) {
@@ -88,8 +90,8 @@ public record Portion(ObjectNode json, int rows, boolean isWhole) {
     }
 
     /**
-     * A portion of one page of a list that has cursors of its own. Unless it {@link #isWhole}, it has no cursor: fetch the page
-     * again with {@link #rows} as its limit.
+     * A chunk of one page of a list that has cursors of its own. Unless it {@link #isWhole}, it has no cursor: fetch
+     * the page again with {@link #rows} as its limit.
      *
      * @param next the cursor of the page after it; null on the last page
      */
@@ -103,7 +105,7 @@ public record Portion(ObjectNode json, int rows, boolean isWhole) {
     }
 
     /**
-     * A portion of one page of a list that has a cursor for each row.
+     * A chunk of one page of a list that has a cursor for each row.
      *
      * @param cursors after each row of the one list
      * @param next the cursor of the page after it; null on the last page
@@ -166,7 +168,7 @@ public record Portion(ObjectNode json, int rows, boolean isWhole) {
         left -= Tokens.count(data.toString());
         int taken = 0;
         for (Row row : rows) {
-            // Only the first row is cut to fit, so that each portion gets further.
+            // Only the first row is cut to fit, so that each chunk gets further.
             JsonNode value = shrunk(row.value(), tier, taken == 0 ? left - 1 : budget, 0);
             left -= Tokens.count(value.toString()) + 1;
             if (left < 0 && taken > 0) {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** How much of a result a reader wants. Immutable. */
+/** The level of detail that a reader wants. Immutable. */
 public enum Tier {
     MINIMAL(800, 80, 10),
     STANDARD(4000, 200, 40),

@@ -1,4 +1,4 @@
-/** Results in portions that a language model can read: tokens, tiers, and the fitting of a result into a budget. */
+/** Fits results into a language model's token budget: token estimates, detail tiers and truncation. */
 @NullMarked
 package io.synap.analysis.portion;
 

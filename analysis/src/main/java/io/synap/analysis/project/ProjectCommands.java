@@ -186,7 +186,7 @@ public final class ProjectCommands {
             knowledge.forget(id);
             shares.forget(id);
             new ProjectRooms(store.client(), id).delete();
-            // One by one, so that other projects can use the catalogue meanwhile.
+            // One by one, so that other projects can use the metadata store meanwhile.
             catalogue.list(StoredFile.KIND, id).forEach(file -> catalogue.remove(StoredFile.KIND, id, file.id()));
             catalogue.removeAll(id);
         }

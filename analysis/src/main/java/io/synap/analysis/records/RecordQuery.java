@@ -244,7 +244,7 @@ public final class RecordQuery {
     /** A text that is not known is null. */
     public static ObjectNode json(Found record) {
         Entry entry = record.entry();
-        // With room for all fields, so that the map does not grow for each record of an export.
+        // With capacity for all fields, so that the map does not grow for each record of an export.
         ObjectNode json = new ObjectNode(Json.MAPPER.getNodeFactory(), LinkedHashMap.newLinkedHashMap(18))
                 .put("id", record.id())
                 .put("project", record.project())

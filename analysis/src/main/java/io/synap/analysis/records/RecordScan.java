@@ -29,8 +29,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds one page of records, in the order of their receipt. It merges the rooms of several projects, and keeps only the
- * position in each. Confined to one thread, which may wait.
+ * Finds one page of records, in ingestion order. It merges the rooms of several projects, and keeps only the position
+ * in each. Confined to one thread, which may wait.
  */
 public final class RecordScan {
     /** A record of an event. */

@@ -17,7 +17,9 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.function.Consumer;
 
-/** The records of a project that pass some filters, for calculations over all of them. Confined to one thread, which may wait. */
+/**
+ * Scans all records of a project that match some filters, for a calculation. Confined to one thread, which may wait.
+ */
 public final class Selection {
     /** Is told how far a reading has come, and can end it. */
     public interface Progress {

@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A value that is known by its form. Every expression starts at the beginning of a word, and each of its repetitions is bounded or
- * ends the match, so a search takes linear time. Immutable.
+ * A sensitive value, matched by a regex. Every expression starts at the beginning of a word, and each of its
+ * repetitions is bounded or ends the match, so a search takes linear time. Immutable.
  *
  * @param signs a text is searched only if its {@link #outline} has one of them
  * @param pattern its first group, if it has one, is the value

@@ -2,7 +2,7 @@ package io.synap.analysis.redaction;
 
 import java.util.regex.Pattern;
 
-/** Removes what a program reads and a person does not see. Stateless. */
+/** Removes invisible characters, which a program still reads. Stateless. */
 public final class Visible {
 
     private static final Pattern COLOUR = Pattern.compile("\\e\\[[0-9;]{0,32}[mK]");

@@ -3,8 +3,8 @@ package io.synap.analysis.replay;
 import io.synap.analysis.command.Request;
 
 /**
- * A pattern of paths, of URLs or in JSON. {@code *} stands for any characters in one segment, and {@code **} for any characters.
- * Immutable.
+ * A glob for URL paths or JSON paths. {@code *} stands for any characters in one segment, and {@code **} for any
+ * characters. Immutable.
  */
 record PathPattern(String text) {
     private static final int CHARS_MAX = 256;

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * What a project has set for its snapshots. Immutable.
+ * A project's request snapshot settings. Immutable.
  *
  * @param rules the first that matches a request decides; without rules all captures are kept
  * @param target of a replay that names none; empty for none

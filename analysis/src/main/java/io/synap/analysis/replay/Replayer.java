@@ -22,7 +22,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Sends snapshots again, each at most once for a call, and compares the responses. Thread-safe. */
+/** Replays snapshots, each at most once for a call, and compares the responses. Thread-safe. */
 final class Replayer {
     private final Outside outside;
     private final ReplaySettings settings;

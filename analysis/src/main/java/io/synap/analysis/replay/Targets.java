@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** The addresses to which a replay may go. Its methods throw REPLAY_REFUSED. Immutable. */
+/** The allowlist of replay targets. Its methods throw REPLAY_REFUSED. Immutable. */
 final class Targets {
     private static final int URL_CHARS_MAX = 1024;
     private static final int DECODINGS_MAX = 4;

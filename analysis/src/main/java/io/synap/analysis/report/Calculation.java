@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** One attempt at an analysis: one reading of its records feeds all parts of the result. Confined to one thread, which may wait. */
+/**
+ * One attempt at an analysis: one scan of its records feeds all parts of the result. Confined to one thread, which may
+ * wait.
+ */
 final class Calculation {
     /** After this time it reads no further, and the result is partial. */
     private static final Duration TIME_MAX = Duration.ofMinutes(10);

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** All parts of a result while records are added. Confined to one thread. */
+/** Accumulates all parts of a result from records. Confined to one thread. */
 final class Folds {
     /** Of the most frequent patterns, and again of those that report errors, and of the critical ones. */
     private static final int TOP_PATTERNS = 25;
@@ -56,7 +56,7 @@ final class Folds {
     void add(Found record) {
         tally.add(record);
         bottlenecks.add(record);
-        // The heap has no room for the series of further patterns.
+        // The heap has no capacity for the series of further patterns.
         Found counted = tally.counts(record.patternId()) ? record : record.withPattern("");
         anomalies.add(counted);
         correlations.add(counted);

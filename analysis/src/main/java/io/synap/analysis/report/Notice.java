@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What subscribers learn about an analysis. The room has the latest notice of each recent analysis. Immutable.
+ * An analysis' status, for subscribers. The room has the latest event of each recent analysis. Immutable.
  *
  * @param type {@code progress}, {@code completed} or {@code error}
  * @param progress in percent

@@ -29,9 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the analyses while this server may write. The projects take turns, and each uses at most one thread. An analysis that waits
- * for its lines uses none. Large ones share one thread, because the heap has no room for two, and so that they do not hold up small
- * ones. Threads exist only while there is work. Thread-safe.
+ * Runs the analyses while this server may write. The projects take turns, and each uses at most one thread. An analysis
+ * that waits for its lines uses none. Large ones share one thread, because the heap has no capacity for two, and so
+ * that they do not hold up small ones. Threads exist only while there is work. Thread-safe.
  */
 final class Runner implements AutoCloseable {
     /** Has an event for each analysis that has not ended; its key is the id, and its data says whom to report to. */
@@ -93,7 +93,7 @@ final class Runner implements AutoCloseable {
         } catch (RuntimeException failed) {
             if (!small.isShutdown()) {
                 LOG.warn(
-                        "the queue of analyses cannot be read; the next attempt is in a second: {}", failed.toString());
+                        "the analysis queue cannot be read; the next attempt is in a second: {}", failed.toString());
                 var _ = small.schedule(this::recover, FAILURE_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             }
         }

@@ -5,7 +5,7 @@ import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The paths and the endpoints of records. Stateless. */
+/** Normalizes request paths and endpoints. Stateless. */
 public final class Endpoints {
     /** The endpoint of requests that no route has taken. */
     public static final String UNMATCHED = "(unmatched)";

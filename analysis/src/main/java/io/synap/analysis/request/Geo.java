@@ -12,7 +12,7 @@ import java.util.Locale;
 public record Geo(String country, String region, String city, double lat, double lon, Source source) {
     public static final Geo NONE = new Geo("", "", "", Double.NaN, Double.NaN, Source.NONE);
 
-    /** What has told the place. The order is stored. */
+    /** The location's source. The order is stored. */
     public enum Source {
         NONE,
         PLATFORM,

@@ -111,7 +111,7 @@ public final class RequestBatch {
         count++;
     }
 
-    /** The same records, with places for the addresses of those that have none. */
+    /** The same records, with locations for the addresses of those that have none. */
     public RequestBatch located(Function<String, Geo> placeOfAddress) {
         RequestBatch located = new RequestBatch();
         BatchReader.read(

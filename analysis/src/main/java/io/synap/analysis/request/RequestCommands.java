@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** Lists the records of requests. Thread-safe. */
+/** Lists request records. Thread-safe. */
 public final class RequestCommands {
     private record Found(String project, int index, RequestRecord record, Predicate<Found> filter)
             implements RecordScan.Row {

@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
-/** Counts records by the value of a field, and by steps of time. Confined to one thread. */
+/** Counts records by field value and by time step. Confined to one thread. */
 final class Groups {
     /** Longer values are cut, and count as one. */
     private static final int VALUE_CHARS_MAX = 256;

@@ -15,7 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** One page of the records that a search finds, in the order of their times. Confined to one thread. */
+/** One page of search results, in time order. Confined to one thread. */
 final class Page {
     /** A page of long records ends early. */
     private static final long CHARS_MAX = 2 << 20;

@@ -14,9 +14,9 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request looks for, in any mode. Immutable.
+ * A request's search query, in any mode. Immutable.
  *
- * @param patterns those that were found by meaning, the best first; null in the mode {@code text}
+ * @param patterns those that were found by semantic search, the best first; null in the mode {@code text}
  * @param isLate whether the time has ended before all patterns were searched
  */
 record Question(Criteria criteria, @Nullable List<PatternSearch.Match> patterns, boolean isLate) {
@@ -27,7 +27,7 @@ record Question(Criteria criteria, @Nullable List<PatternSearch.Match> patterns,
     private static final int PATTERNS_MAX = 16;
     private static final long LAST_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
 
-    /** @param finder gives the patterns for a question and a limit */
+    /** @param finder gives the patterns for a query and a limit */
     static Question of(LogStore store, Request request, BiFunction<String, Integer, PatternSearch.Result> finder) {
         String mode = request.text("mode", "text");
         if (!Set.of("text", "meaning", "both").contains(mode)) {

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Searches that a project keeps under a name. They are items of the catalogue. Thread-safe. */
+/** Searches that a project keeps under a name. They are items of the metadata store. Thread-safe. */
 public final class SavedSearches {
     /** @param query arguments of a search. Nobody changes it */
     record Saved(

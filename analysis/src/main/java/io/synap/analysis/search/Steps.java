@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.LongStream;
 
-/** The steps of time of a histogram. They start at multiples of their width, counted from 1970 in UTC. Immutable. */
+/** The time steps of a histogram. They start at multiples of their width, counted from 1970 in UTC. Immutable. */
 record Steps(long startMillis, long widthMillis, int count) {
     static final int COUNT_MAX = 1000;
     static final long WIDTH_MILLIS_MAX = Duration.ofDays(36_500).toMillis();

@@ -4,7 +4,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 
-/** A token bucket for each key. Beyond {@link #KEYS_MAX}, it forgets the key that was not used for the longest time. Thread-safe. */
+/** A token bucket for each key. Beyond {@link #KEYS_MAX}, it evicts the least recently used key. Thread-safe. */
 final class Buckets {
     static final int KEYS_MAX = 10_000;
 

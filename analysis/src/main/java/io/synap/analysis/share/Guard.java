@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Limits what clients without a login can try, and how much they add to the audit log. An attempt is paid before it is made and
- * given back if it was right, so parallel requests get no more of them. The methods throw TOO_MANY_REQUESTS. Thread-safe.
+ * Rate-limits anonymous clients and their audit log events. An attempt is charged in advance and refunded on success,
+ * so parallel requests get no extra attempts. The methods throw TOO_MANY_REQUESTS. Thread-safe.
  */
 final class Guard {
     private static final int NETWORK_BYTES = 8;

@@ -13,8 +13,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The stored links of all projects. They have a catalogue of their own, so a view that waits for the disk holds up no other
- * command. Changes are on disk when their methods return. Thread-safe.
+ * The stored links of all projects. They have a metadata store of their own, so a view that waits for the disk holds up
+ * no other command. Changes are on disk when their methods return. Thread-safe.
  */
 final class Links {
     private static final int OF_PROJECT_MAX = 1000;

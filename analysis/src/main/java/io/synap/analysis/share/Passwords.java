@@ -2,7 +2,7 @@ package io.synap.analysis.share;
 
 import java.util.concurrent.CompletionStage;
 
-/** The server's hashes of passwords. Both methods fail with OVERLOADED if too many wait for its thread. Thread-safe. */
+/** The server's password hashing. Both methods fail with OVERLOADED if too many wait for its thread. Thread-safe. */
 public interface Passwords {
     /** @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT if it is too short or too long */
     CompletionStage<String> hash(String password);

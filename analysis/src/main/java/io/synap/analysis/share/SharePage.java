@@ -7,7 +7,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/** The pages before a report and in its place. They have no script, and say nothing about the project. Stateless. */
+/** The form and the error pages of a share link. They have no script, and say nothing about the project. Stateless. */
 public final class SharePage {
     private static final String STYLE = """
         :root{color-scheme:light dark}\

@@ -7,8 +7,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Collects the attributes of a line. It keeps a little more than the intake allows, so that the intake cuts them and counts
- * that. Confined to one thread.
+ * Collects the attributes of a line. It keeps a little more than the ingester allows, so that the ingester cuts them
+ * and counts that. Confined to one thread.
  */
 final class Attributes {
     private static final int TEXT_CHARS_MAX = Intake.ATTRIBUTE_CHARS_MAX + 1;

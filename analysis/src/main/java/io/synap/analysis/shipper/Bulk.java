@@ -35,7 +35,7 @@ final class Bulk implements Protocol {
         return "bulk";
     }
 
-    /** One answer for the questions that clients ask first: the version, the health and the licence. */
+    /** One response to the first requests of clients: the version, the health and the licence. */
     static Reply info() {
         return reply(
                 200,

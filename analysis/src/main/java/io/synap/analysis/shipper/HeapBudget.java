@@ -4,7 +4,7 @@ import io.synap.analysis.command.Request;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
-/** The heap that all requests with lines may use together, as a part of that for all requests. Thread-safe. */
+/** The heap budget of all ingest requests, a part of that for all requests. Thread-safe. */
 final class HeapBudget {
     /** A request may always use this part of the budget, so that large ones do not keep out small ones. Threads are few. */
     private static final int SMALL_PARTS = 64;

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Loki's push. Like Loki, it stores the good lines of a request with bad ones, and answers 400. Stateless. */
+/** Loki's push API. Like Loki, it stores the good lines of a request with bad ones, and answers 400. Stateless. */
 final class Loki implements Protocol {
     private static final String QUOTED = "\"((?:[^\"\\\\]|\\\\.)*+)\"";
     private static final Pattern LABEL = Pattern.compile(

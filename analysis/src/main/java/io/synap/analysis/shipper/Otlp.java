@@ -17,7 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/** The logs of OTLP/HTTP, in protobuf and JSON. An answer has the form of its request. Stateless. */
+/** The logs of OTLP/HTTP, in protobuf and JSON. A response has the encoding of its request. Stateless. */
 final class Otlp implements Protocol {
     private static final String PROTOBUF = "application/x-protobuf";
     private static final String JSON = "application/json";

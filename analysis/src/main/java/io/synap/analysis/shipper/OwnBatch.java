@@ -10,7 +10,10 @@ import java.io.InputStream;
 import java.util.Map;
 import java.util.Set;
 
-/** Synap's own batches. The content decides between JSON and lines of text, because many senders name no type. Stateless. */
+/**
+ * Decodes Synap's own batches. The content decides between JSON and lines of text, because many senders name no type.
+ * Stateless.
+ */
 final class OwnBatch {
     private static final int HEAD_BYTES = 8 << 10;
     private static final String WRONG_TYPE = "a line must be a string or an object";

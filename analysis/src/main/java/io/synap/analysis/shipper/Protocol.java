@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
 
-/** The protocol of another product, with the answers that its clients expect. Stateless. */
+/** Another product's ingest protocol, with the responses that its clients expect. Stateless. */
 interface Protocol {
     /** The source of its lines if the request names none. */
     String name();

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The records of one batch. They are stored together or not at all. Confined to one thread. */
+/** The records of one batch. They are stored atomically. Confined to one thread. */
 final class RequestShipment {
     private static final int RECORDS_MAX = 100_000;
     private static final int REASONS_MAX = 10;

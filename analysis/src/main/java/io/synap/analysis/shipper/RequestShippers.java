@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 
-/** The commands that receive records of requests. They share the heap with those for lines. Thread-safe. */
+/** The commands that ingest request records. They share the heap budget with log ingestion. Thread-safe. */
 public final class RequestShippers {
     private static final LogCommand PUSH = LogCommand.of(
                     "monitor.push", Right.WRITE, "Adds records of HTTP requests to a project.")

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The lines of one request. They are stored together or not at all. Confined to one thread. */
+/** The lines of one request. They are stored atomically. Confined to one thread. */
 final class Shipment {
     private static final int REASONS_MAX = 10;
     /** Rejected lines count too: they take no heap, but a small compressed body can have millions. */

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 
-/** The commands that receive lines. Thread-safe. */
+/** The commands that ingest log lines. Thread-safe. */
 public final class Shippers {
     private static final String RECEIPT = "accepted:integer rejected:integer cut:integer errors:array";
 

@@ -14,7 +14,7 @@ import java.util.Map;
 final class Texts {
     /**
      * Only so many bytes of a text are decoded. They give more characters than a line may have also if each is an escape of
-     * JSON, so the intake cuts the text and counts that.
+     * JSON, so the ingester cuts the text and counts that.
      */
     static final int BYTES_MAX = 6 * (LineReader.LINE_BYTES_MAX + 4);
 

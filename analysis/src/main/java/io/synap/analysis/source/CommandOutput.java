@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs a command of the settings again and again, and reads its output. Confined to one thread at a time. */
+/** Runs a configured command repeatedly, and reads its output. Confined to one thread at a time. */
 final class CommandOutput implements Input {
     private static final Logger LOG = LoggerFactory.getLogger(CommandOutput.class);
     private static final long END_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(1_500);

@@ -6,7 +6,7 @@ import java.nio.charset.Charset;
 import java.util.zip.CRC32;
 
 /**
- * A place in a log that grows, with checksums by which that log is recognized under any name. Immutable.
+ * A position in a growing log, with checksums that identify the log under any name. Immutable.
  *
  * @param offset of the first byte that is not read
  * @param head the checksum of the first {@link #CHECKED_BYTES} that are read
@@ -31,7 +31,7 @@ record Cursor(long offset, long head, long tail, boolean skipping, String encodi
         return Math.max(0, offset - CHECKED_BYTES);
     }
 
-    /** Whether only zeros are read, or nothing. Such a place does not tell one log from another. */
+    /** Whether only zeros are read, or nothing. Such a position does not tell one log from another. */
     boolean isBlank() {
         int length = (int) Math.min(offset, CHECKED_BYTES);
         return head == tail && head == checksum(ByteBuffer.allocate(length), 0, length);
@@ -50,7 +50,7 @@ record Cursor(long offset, long head, long tail, boolean skipping, String encodi
     }
 
     /**
-     * Reads the complete lines of a part for which {@link #hasTail} holds, and returns the place after them.
+     * Reads the complete lines of a part for which {@link #hasTail} holds, and returns the position after them.
      *
      * @param ends whether the log ends with this part, so that its last line needs no line feed
      */
@@ -96,7 +96,7 @@ record Cursor(long offset, long head, long tail, boolean skipping, String encodi
     }
 
     /**
-     * The place after the last complete line of a log.
+     * The position after the last complete line of a log.
      *
      * @param start its first bytes
      * @param last its last bytes, from an even offset {@code base} on

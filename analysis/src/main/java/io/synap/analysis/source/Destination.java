@@ -6,9 +6,9 @@ import io.synap.analysis.store.LogStore;
 import io.synap.analysis.store.Problem;
 import io.synap.analysis.store.Source;
 
-/** The project of a source, as the place for its lines and its position. Its methods wait for the server. Thread-safe. */
+/** A source's project, as the sink for its lines and its position. Its methods wait for the server. Thread-safe. */
 interface Destination {
-    /** Lines that are committed in one step. Confined to one thread. */
+    /** Lines that are committed atomically. Confined to one thread. */
     interface Lines {
         void add(Received line);
 

@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the files of a source through their rotations. Each commit has the places in all of them, and after any failure
- * the follower continues at the stored places. Confined to one thread at a time.
+ * Tails a source's files across rotations. Each commit has the positions in all of them, and after any failure it
+ * resumes at the stored positions. Confined to one thread at a time.
  */
 final class FileFollower implements Input {
     /** A program writes to its rotated file until it opens the next one. */
@@ -37,7 +37,7 @@ final class FileFollower implements Input {
     /** The same while nothing has been written to the next one. */
     private static final long LINGER_MILLIS_MAX = 300_000;
 
-    /** Of how many files that gave way to newer ones the place is remembered. */
+    /** Of how many files that gave way to newer ones the position is remembered. */
     private static final int LEFT_MAX = 1_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(FileFollower.class);
@@ -79,9 +79,9 @@ final class FileFollower implements Input {
     private final LongSupplier sources;
     /** The oldest first. */
     private final List<Followed> files = new ArrayList<>();
-    /** The places whose files were rotated or truncated in this step. */
+    /** The positions whose files were rotated or truncated in this step. */
     private final List<Place> moved = new ArrayList<>();
-    /** The places in files that gave way to newer ones, by name and the oldest first. They are not stored. */
+    /** The positions in files that gave way to newer ones, by name and the oldest first. They are not stored. */
     private final SequencedMap<String, Place> left = new LinkedHashMap<>();
 
     private long knownMillis;
@@ -137,7 +137,7 @@ final class FileFollower implements Input {
     }
 
     private long idle() {
-        // All sources together look at about one idle file each millisecond.
+        // All sources together poll about one idle file each millisecond.
         pauseMillis = Math.min(Math.max(PAUSE_MILLIS_MAX, sources.getAsLong()), pauseMillis + pauseMillis / 8);
         return pauseMillis;
     }
@@ -216,7 +216,7 @@ final class FileFollower implements Input {
         knownMillis = Math.max(knownMillis, rotated.modified().toMillis());
     }
 
-    /** Looks for the file that has what was read up to this place: under its name, renamed, or as a copy. */
+    /** Looks for the file that has what was read up to this position: under its name, renamed, or as a copy. */
     private void recover(Place place, int index) throws IOException {
         List<Found> named = folder.named(place.name()).stream().toList();
         boolean isInPlace = continueIn(
@@ -280,7 +280,7 @@ final class FileFollower implements Input {
                 return true;
             }
         }
-        // A copy ends before its place if lines were read between the copy and the truncation.
+        // A copy ends before its position if lines were read between the copy and the truncation.
         ByteBuffer start = file.start();
         long size = file.channel().size();
         return moved.removeIf(place -> !place.cursor().isBlank()

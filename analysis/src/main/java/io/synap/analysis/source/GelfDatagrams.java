@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Joins the chunks of GELF over UDP. Thread-safe. */
+/** Reassembles GELF chunks from UDP. Thread-safe. */
 final class GelfDatagrams {
     /** The time and the number of chunks that GELF allows. */
     static final long COMPLETE_NANOS = TimeUnit.SECONDS.toNanos(5);

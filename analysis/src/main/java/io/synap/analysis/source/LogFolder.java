@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds and opens the files of a source: those with its name or its pattern, and their rotated forms. Thread-safe. */
 final class LogFolder {
-    /** Of one source. Their places are stored with each commit. */
+    /** Of one source. Their positions are stored with each commit. */
     static final int FILES_MAX = 100;
 
     private static final Set<OpenOption> READ_NO_LINK = Set.of(StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS);
@@ -64,7 +64,7 @@ final class LogFolder {
             return read(0, Cursor.CHECKED_BYTES);
         }
 
-        /** Whether it has the bytes that were read up to this place. */
+        /** Whether it has the bytes that were read up to this position. */
         boolean has(Cursor cursor) throws IOException {
             return cursor.hasHead(start())
                     && cursor.hasTail(read(cursor.partStart(), cursor.offset()), cursor.partStart());

@@ -3,7 +3,7 @@ package io.synap.analysis.source;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The heap that all sources share. Thread-safe. */
+/** The heap budget of all sources. Thread-safe. */
 final class Memory {
     static final int UNFINISHED_BYTES_MAX = 12 << 20;
 
@@ -22,7 +22,7 @@ final class Memory {
     /** How many outboxes are open. */
     final AtomicInteger outboxes = new AtomicInteger();
 
-    /** The share of one outbox, so that a project whose worker is behind does not hold up the others. */
+    /** The share of one buffer, so that a project whose worker is behind does not hold up the others. */
     long pendingBytesMax() {
         return Math.min(PENDING_BYTES_EACH_MAX, PENDING_BYTES_MAX / Math.max(1, outboxes.get()));
     }

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The lines of a source that cannot read them again, between their arrival and their commit. Thread-safe; one thread
- * calls {@link #deliver} and {@link #close}.
+ * Buffers lines until their commit, for a source that cannot read them again. Thread-safe; one thread calls
+ * {@link #deliver} and {@link #close}.
  */
 final class Outbox {
     private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
@@ -58,7 +58,7 @@ final class Outbox {
         memory.outboxes.incrementAndGet();
     }
 
-    /** Waits while the outbox is full. While it closes, it takes twice as much and drops the rest. */
+    /** Waits while the buffer is full. While it closes, it takes twice as much and drops the rest. */
     synchronized void put(Received line) {
         try {
             while (isFull() && !closing) {
@@ -70,7 +70,7 @@ final class Outbox {
         addBelow(2 * memory.pendingBytesMax(), line);
     }
 
-    /** Drops the line if the outbox is full. */
+    /** Drops the line if the buffer is full. */
     synchronized void offer(Received line) {
         addBelow(memory.pendingBytesMax(), line);
     }

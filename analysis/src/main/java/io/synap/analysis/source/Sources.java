@@ -59,8 +59,9 @@ public final class Sources {
     }
 
     /**
-     * Starts and stops the sources of a project as the catalogue says, after the project was deleted or restored. It waits
-     * for sources that use the catalogue, so it must not be called within {@code Catalogue.exclusively}.
+     * Starts and stops the sources of a project as the metadata store says, after the project was deleted or restored.
+     * It waits for sources that use the metadata store, so it must not be called within
+     * {@code MetadataStore.exclusively}.
      */
     public synchronized void reconcile(String project) {
         Set<String> unwanted = new HashSet<>(

@@ -6,7 +6,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.Objects;
 
 /**
- * What a source does. Immutable.
+ * A source's status. Immutable.
  *
  * @param state {@code running}, {@code stopped} or {@code failing}
  * @param reason why it fails or what it waits for; empty if all is well

@@ -41,7 +41,7 @@ public final class Catalogue {
         }
     }
 
-    /** The id of a project in this catalogue is empty. */
+    /** The id of a project in this metadata store is empty. */
     public static final Kind<Project> PROJECTS = new Kind<>("project", Project.class);
 
     private static final class Item {
@@ -79,7 +79,7 @@ public final class Catalogue {
         this.durable = client.durable(Durability.DISK).rooms(Codec.bytes()).blocking();
     }
 
-    /** The ids of all projects, without a copy of the catalogue. */
+    /** The ids of all projects, without a copy of the metadata store. */
     public static List<String> projectIds(SynapClient client) {
         List<String> ids = new ArrayList<>();
         ProjectRooms.unless(

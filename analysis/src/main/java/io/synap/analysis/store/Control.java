@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /** An event in the input of a project that tells the worker to do something, in order with the lines. */
 public enum Control {
-    /** Its data is for {@code PatternBook.edit}. */
+    /** Its data is for {@code PatternRegistry.edit}. */
     EDIT,
     /** Mines the retained records again. It has no data. */
     REMINE,

@@ -1,7 +1,7 @@
 package io.synap.analysis.store;
 
 /**
- * The settings of the search by meaning. Immutable.
+ * The semantic search settings. Immutable.
  *
  * @param modelFolder has the jars of an embedding model; empty for the built-in encoder
  * @param vectorBytesMax heap for the vectors of the patterns of all projects

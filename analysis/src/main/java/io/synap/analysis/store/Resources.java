@@ -6,7 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-/** The text files beside the classes. */
+/** Reads text resources from the classpath. */
 public final class Resources {
     private Resources() {}
 

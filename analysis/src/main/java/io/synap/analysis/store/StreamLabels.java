@@ -74,7 +74,7 @@ public record StreamLabels(SortedMap<String, String> labels, Map<String, String>
         Map<String, String> metadata = new HashMap<>(line.attributes());
         SortedMap<String, String> labels = new TreeMap<>();
         String[] parts = line.stream().split("\n", -1);
-        // The last part is empty, unless the intake has cut it.
+        // The last part is empty, unless the ingester has cut it.
         for (int i = 1; i < parts.length - 1; i++) {
             int tab = parts[i].indexOf('\t');
             String value = tab < 0 ? metadata.remove(parts[i]) : parts[i].substring(tab + 1);

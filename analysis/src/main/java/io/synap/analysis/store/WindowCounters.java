@@ -2,7 +2,7 @@ package io.synap.analysis.store;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What this process has committed to the windows of requests, for the metrics. Thread-safe. */
+/** Counts this process's commits to the request rollups, for the metrics. Thread-safe. */
 public final class WindowCounters {
     public final LongAdder folded = new LongAdder();
     public final LongAdder late = new LongAdder();

@@ -3,7 +3,7 @@ package io.synap.analysis.store;
 import java.time.Duration;
 
 /**
- * The settings of the windows of requests; the server's section {@code monitor.windows} explains them. Immutable.
+ * The request rollup settings; the server's section {@code monitor.windows} explains them. Immutable.
  *
  * @param grace how long after its start a request may be reported
  */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The events that wait to be decoded for a tail: one large batch, or many small ones. It closes itself if it gets a large one
- * while all inboxes together are full; its tail then reads that batch again later. Thread-safe.
+ * while all buffers together are full; its tail then reads that batch again later. Thread-safe.
  */
 final class Inbox implements Flow.Subscriber<RoomItem<byte[]>> {
     private static final int BYTES_MAX = 32 << 10;
@@ -20,7 +20,7 @@ final class Inbox implements Flow.Subscriber<RoomItem<byte[]>> {
     /** About the heap of an item without its data. */
     private static final int ITEM_BYTES = 1 << 10;
 
-    /** Of all inboxes. */
+    /** Of all buffers. */
     static final int ALL_BYTES_MAX = 8 << 20;
 
     private final AtomicLong allBytes;

@@ -154,7 +154,7 @@ public final class Tail {
         }
     }
 
-    /** Passes on what has arrived, as one list, so that small batches do not cost a turn of the client's thread each. */
+    /** Emits what has arrived, as one list, so that small batches do not cost a turn of the client's thread each. */
     private void read() {
         if (!asked) {
             return;
@@ -198,7 +198,7 @@ public final class Tail {
         updates.add(new Update(next, null));
     }
 
-    /** Adds the records of an event from the position on; false if there was no room or no time for all of them. */
+    /** Adds the records of an event from the position on; false if there was no capacity or no time for all of them. */
     private boolean add(RoomEvent<byte[]> event, List<Update> updates, long turnEndNanos) {
         int first = event.offset() == position.offset() ? position.index() : 0;
         List<RecordQuery.Found> found = Objects.requireNonNull(query).matching(event).stream()

@@ -36,7 +36,7 @@ public final class Tails implements AutoCloseable {
     /** What a tail may hold also beyond that, so that slow clients do not stop the others. */
     static final int SLICE_BYTES_MIN = 16 << 10;
 
-    /** What waits in all inboxes. */
+    /** What waits in all buffers. */
     final AtomicLong inboxBytes = new AtomicLong();
 
     private final Supplier<LogStore> store;

@@ -169,7 +169,7 @@ public final class Tickets {
         Redaction redaction = Redaction.of(store);
         ObjectNode linked =
                 Json.MAPPER.createObjectNode().set("linked_patterns", context.patterns(ticket.patterns(), redaction));
-        // The budget has room for all patterns; the tier cuts their texts.
+        // The budget has capacity for all patterns; the tier cuts their texts.
         ObjectNode evidence = Portion.of(linked, Tier.STANDARD, Tier.FULL.tokensMax(), "", null)
                 .json()
                 .withObjectProperty("data");

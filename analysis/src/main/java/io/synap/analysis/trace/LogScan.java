@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Asks the index for the log records of a project. Confined to one thread. */
+/** Searches the index for a project's log records. Confined to one thread. */
 final class LogScan implements Chain.Scan {
     // The names of attributes.
     private static final List<String> CORRELATION =

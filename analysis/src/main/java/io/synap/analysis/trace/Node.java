@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** One event, message, job, request or log record of a chain. Confined to one thread. */
+/** One event, message, job, request or log record of a trace. Confined to one thread. */
 final class Node {
     static final int TEXT_CHARS_MAX = 256;
 

@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The command that shows a chain. Thread-safe. */
+/** The command that shows a trace. Thread-safe. */
 public final class Traces {
     /** How many further ids a search follows. */
     static final int IDS_MAX = 16;

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Puts the nodes of a chain below their parents. Each node appears once, whatever the nodes say. Confined to one thread. */
+/** Builds the tree of a trace's nodes. Each node appears once, whatever the nodes say. Confined to one thread. */
 final class Tree {
     /** A level is two levels of JSON, and parsers have limits. */
     static final int DEPTH_MAX = 24;

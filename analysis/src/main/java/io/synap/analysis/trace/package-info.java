@@ -1,4 +1,4 @@
-/** Finds the events, messages, jobs, requests and logs of one chain, and shows them as a tree. It stores nothing. */
+/** Finds the events, messages, jobs, requests and logs of one trace, and shows them as a tree. It stores nothing. */
 @NullMarked
 package io.synap.analysis.trace;
 

@@ -88,7 +88,7 @@ public final class FileCommands {
     private final Catalogue catalogue;
     private final Scanner scanner;
     private final BooleanSupplier isPrimary;
-    /** By the id of the file. It changes together with the catalogue. */
+    /** By the id of the file. It changes together with the metadata store. */
     private final Map<String, Upload> running = new ConcurrentHashMap<>();
 
     /** @param isPrimary whether all uploads that run are those of this server */
@@ -312,7 +312,7 @@ public final class FileCommands {
 
     private List<ShownFile> shown(ProjectRooms rooms, Supplier<List<StoredFile>> stored) {
         Map<String, Upload> uploads = new HashMap<>();
-        // In one step, or an upload that ends meanwhile would seem to have broken off.
+        // Atomic, or an upload that ends meanwhile would seem to have broken off.
         List<StoredFile> files = catalogue.exclusively(() -> {
             uploads.putAll(running);
             return stored.get();

@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets a program or an ICAP service (RFC 3507) check a file. Thread-safe.
+ * Scans a file with a program or an ICAP service (RFC 3507). Thread-safe.
  *
  * @param command for {@code sh}; empty for none
  * @param icap a URL; empty for none

@@ -5,7 +5,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * An uploaded file, as the catalogue has it. Its content is kept only as records. Immutable.
+ * An uploaded file, as the metadata store has it. Its content is kept only as records. Immutable.
  *
  * @param bytes as they were sent; 0 until the upload has ended
  * @param lines that are in the input of the project; 0 until the upload has ended

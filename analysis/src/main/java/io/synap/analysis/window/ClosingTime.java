@@ -4,15 +4,16 @@ import java.time.Clock;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The time up to which windows may be closed. A closed window takes no record, so a clock that is a day ahead for a moment would make
- * all records late until midnight. This time therefore follows a step forward only when that has lasted. Thread-safe.
+ * The watermark up to which windows may be closed. A closed window takes no record, so a clock that is a day ahead for
+ * a moment would make all records late until midnight. This time therefore follows a step forward only when that has
+ * lasted. Thread-safe.
  */
 final class ClosingTime {
     private static final long STEP_MILLIS_MIN = TimeUnit.MINUTES.toMillis(1);
     private static final long DOUBT_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
     private final Clock clock;
-    /** How far the clock was ahead of the elapsed time when it was last believed. */
+    /** How far the clock was ahead of the elapsed time at the last sync. */
     private long aheadMillis;
     /** The elapsed time at that moment. */
     private long believedMillis;

@@ -7,7 +7,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * What the requests of one series have in common. Immutable.
+ * The key of one request series. Immutable.
  *
  * @param route the template of the path
  */

@@ -10,7 +10,7 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /**
- * What is shown of some requests. Durations are in milliseconds. Immutable.
+ * The reported metrics of some requests. Durations are in milliseconds. Immutable.
  *
  * @param errors those with a status of 500 or more
  * @param clientErrors those with a status from 400 to 499

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.synap.analysis.store.WindowSettings;
 import java.util.Locale;
 
-/** The lengths of windows. A window starts at a multiple of its length since 1970, so days are those of UTC. */
+/** The window lengths. A window starts at a multiple of its length since 1970, so days are those of UTC. */
 enum Level {
     MINUTE(60_000),
     HOUR(3_600_000),

@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Tells one client which windows of a minute have changed. It keeps only positions, so a slow client gets the latest figures
- * and leaves out those between. Confined to one thread at a time.
+ * Tells one client which windows of a minute have changed. It keeps only positions, so a slow client gets the latest
+ * metrics and leaves out those between. Confined to one thread at a time.
  */
 public final class MetricFeed {
     /** The filters, as {@link LogCommand#takes} has them. */

@@ -3,7 +3,7 @@ package io.synap.analysis.window;
 import java.util.List;
 
 /**
- * How far the records of a project are folded. It is stored in one step with the windows that it describes. Immutable.
+ * How far a project's records are aggregated. It is stored atomically with the windows that it describes. Immutable.
  *
  * @param commit counts the commits
  * @param epoch of the room of the records

@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The time that a request asks for, in whole minutes. Its methods throw INVALID_ARGUMENT. Immutable.
+ * A query's time range, in whole minutes. Its methods throw INVALID_ARGUMENT. Immutable.
  *
  * @param finest the finest level that is still kept at its start
  */

@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** One question to the windows of some projects, with limits on its time and its heap. Confined to one thread, which may wait. */
+/** One query over the windows of some projects, with time and heap limits. Confined to one thread, which may wait. */
 public final class Reading {
     private static final Duration TIME_MAX = Duration.ofSeconds(10);
 
@@ -68,7 +68,7 @@ public final class Reading {
                 .toList();
     }
 
-    /** For how long the oldest batch of a project that is not folded has waited; 0 if there is none. */
+    /** For how long the oldest batch of a project that is not aggregated has waited; 0 if there is none. */
     public static long lagMillis(LogStore store, String project) {
         return new RequestRoom(store, project)
                 .read(From.offset(new WindowRooms(store, project).progress().offset())).stream()
@@ -97,7 +97,10 @@ public final class Reading {
                 .fromMillis();
     }
 
-    /** The figures of each group, from one whole minute to another. Groups beyond the limit count together in {@code rest}. */
+    /**
+     * The metrics of each group, from one whole minute to another. Groups beyond the limit count together in
+     * {@code rest}.
+     */
     public <G> Map<G, Figures> figures(long fromMillis, long toMillis, Function<Endpoint, G> group, G rest) {
         Map<G, Figures> all = new LinkedHashMap<>();
         sums(fromMillis, toMillis, Level.DAY, (_, endpoint) -> group.apply(endpoint), _ -> rest)
@@ -129,7 +132,7 @@ public final class Reading {
         return sums;
     }
 
-    /** Passes on the series of a range, from the coarsest windows that fit into it. */
+    /** Emits the series of a range, from the coarsest windows that fit into it. */
     void read(long fromMillis, long toMillis, Level coarsest, BiConsumer<Span, Window.Series> taker) {
         for (String project : projects) {
             WindowRooms rooms = new WindowRooms(store, project);

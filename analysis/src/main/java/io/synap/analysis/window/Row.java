@@ -8,7 +8,7 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.util.Locale;
 
-/** The figures of one endpoint in a range of time. Immutable. */
+/** One endpoint's metrics in a time range. Immutable. */
 public record Row(long startMillis, long endMillis, Endpoint endpoint, Figures figures) {
     /** The fields of a row that covers the whole range of its list. */
     static final Listing<Row> OF_RANGE = Figures.fields(

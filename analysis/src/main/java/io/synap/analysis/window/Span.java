@@ -1,6 +1,6 @@
 package io.synap.analysis.window;
 
-/** The time of a window. Immutable. */
+/** A window's time interval. Immutable. */
 record Span(Level level, long startMs) {
     long endMs() {
         return startMs + level.millis;

@@ -23,10 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One commit to the windows of a project: it seals the windows that the commit before has closed, and folds some batches.
- * Nothing stays on the heap between two steps. Confined to one thread, and used once.
+ * One commit to the windows of a project: it seals the windows that the commit before has closed, and aggregates some
+ * batches. Nothing stays on the heap between two steps. Confined to one thread, and used once.
  *
- * <p>A window is closed by one commit and sealed by the next. So a step that is repeated after a crash seals the same content.
+ * <p>A window is closed by one commit and sealed by the next. So a step that is repeated after a crash seals the same
+ * content.
  */
 final class Step {
     /** The clock of a service may be so far ahead. */
@@ -39,7 +40,7 @@ final class Step {
 
     private static final int BATCHES_MAX = 4096;
 
-    /** The heap for what was folded; one batch can exceed it. */
+    /** The heap for what was aggregated; one batch can exceed it. */
     private static final int HEAP_BYTES_MAX = 8 << 20;
 
     /** With its overflow it must fit into an event. */
@@ -210,7 +211,7 @@ final class Step {
                 }
             });
         } catch (IllegalArgumentException damaged) {
-            LOG.warn("the windows skip the rest of a batch: {}", damaged.getMessage());
+            LOG.warn("the request rollup skips the rest of a batch: {}", damaged.getMessage());
             lostBatches++;
         }
     }

@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The sums of some requests. The sum of two is the same as that of all their requests. Confined to one thread. */
+/** An aggregate of requests. Merging two gives the aggregate of all their requests. Confined to one thread. */
 final class Totals {
     /** The objectives for the 95th and the 99th percentile. */
     private static final long FAST_MICROS = 200_000;

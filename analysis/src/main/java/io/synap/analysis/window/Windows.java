@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Folds the requests of all projects while this server may write. One {@link Step} runs at a time, so the heap does not grow
- * with the number of projects. It has a thread from the first record on. Thread-safe.
+ * Rolls up the requests of all projects while this server may write. One {@link Step} runs at a time, so the heap does
+ * not grow with the number of projects. It has a thread from the first record on. Thread-safe.
  */
 public final class Windows {
     private static final Logger LOG = LoggerFactory.getLogger(Windows.class);
@@ -40,7 +40,7 @@ public final class Windows {
     /**
      * What {@link #process} has done.
      *
-     * @param records that it has folded
+     * @param records that it has aggregated
      * @param sealedWindows minutes, hours and days that it has completed
      * @param removedWindows those that were too old
      */
@@ -109,7 +109,7 @@ public final class Windows {
         }
     }
 
-    /** Tells that a project can have records that are not folded. Does not wait. */
+    /** Tells that a project can have records that are not aggregated. Does not wait. */
     synchronized void wake(String project) {
         if (!started || !LogStore.isId(project) || due.size() >= Catalogue.ITEMS_MAX) {
             return;
@@ -170,7 +170,7 @@ public final class Windows {
             store.counters().windows.errors.increment();
             if (started && failing.add(project)) {
                 LOG.warn(
-                        "the requests of {} cannot be folded, and are tried again",
+                        "the requests of {} cannot be aggregated; retrying",
                         project.isEmpty() ? "all projects" : project,
                         failed);
             }
@@ -190,8 +190,8 @@ public final class Windows {
     }
 
     /**
-     * Folds the records that all projects have at this moment, seals the windows that are due, and applies the retention. It
-     * runs on the caller's thread, and does nothing while this server may not write.
+     * Aggregates the records that all projects have at this moment, seals the windows that are due, and applies the
+     * retention. It runs on the caller's thread, and does nothing while this server may not write.
      */
     public Processed process() {
         Processed all = new Processed(0, 0, 0, 0);

@@ -1,4 +1,4 @@
-/** Folds the records of requests into windows of a minute, an hour and a day, and answers questions from them. */
+/** Rolls request records up into minute, hour and day windows, and serves queries from them. */
 @NullMarked
 package io.synap.analysis.window;
 

@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Knows which projects have input, and which of them belong to this worker. Thread-safe.
  *
- * <p>It learns of input from a channel. Messages can be lost, so it also looks at all projects: at the start, after a gap, and
- * once a minute. Workers are present in one room, and each project belongs to the one with the highest hash for it. That only
- * saves work: two workers of one project count nothing twice, see {@link StoredState}.
+ * <p>It learns of input from a channel. Messages can be lost, so it also polls all projects: at the start, after a gap,
+ * and once a minute. Workers are present in one room, and each project belongs to the one with the highest hash for it.
+ * That only saves work: two workers of one project count nothing twice, see {@link StoredState}.
  */
 final class Backlog implements AutoCloseable {
     interface Listener {

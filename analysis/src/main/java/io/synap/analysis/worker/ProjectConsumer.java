@@ -57,7 +57,7 @@ final class ProjectConsumer {
     /** A project that is loading asks for heap after so many patterns. */
     private static final int PATTERNS_PER_GRANT = 1024;
 
-    /** The statistics of the least recently active source make room for a further one. */
+    /** The statistics of the least recently active source are evicted for a new one. */
     private static final int SOURCES_MAX = 10_000;
 
     private static final long CLOCK_STEP_MILLIS_MIN = 60_000;

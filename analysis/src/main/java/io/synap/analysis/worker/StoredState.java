@@ -21,8 +21,8 @@ import java.util.function.Consumer;
 /**
  * Loads and writes the state of a project. Confined to one thread at a time.
  *
- * <p>A checkpoint is appended in one step with what has changed, with stream ids that follow from its number. So of two workers
- * that have loaded the same checkpoint only one can write the next; the other fails with EVENT_ID_TOO_SMALL.
+ * <p>A checkpoint is appended atomically with what has changed, with stream ids that follow from its number. So of two
+ * workers that have loaded the same checkpoint only one can write the next; the other fails with EVENT_ID_TOO_SMALL.
  */
 final class StoredState {
     /** Of one command, with the checkpoint. */
@@ -91,7 +91,7 @@ final class StoredState {
         largestBytes = Math.max(largestBytes, bytes);
     }
 
-    /** Whether the command with so many changes may have no room for those of one more batch. */
+    /** Whether the command with so many changes may have no capacity for those of one more batch. */
     boolean isFull(int changed, int nextLines) {
         long bytes = (long) changed * SMALL_BYTES + Math.min(largeBytes, (long) changed * largestBytes);
         return changed + nextLines + 2 > EVENTS_MAX || bytes > CHANGED_BYTES_MAX;

@@ -78,7 +78,7 @@ public final class Worker implements AutoCloseable {
         this.capacity = capacity;
         this.client = client;
         this.memoryBytesMax = memoryBytesMax;
-        // A project with many patterns leaves room for the ordinary ones.
+        // A project with many patterns leaves capacity for the ordinary ones.
         this.projectBytesMax = memoryBytesMax / 8 * 7 / Math.max(1, threads);
         this.counters = counters;
         this.turns = new ScheduledThreadPoolExecutor(

@@ -14,7 +14,10 @@ import java.util.function.LongConsumer;
 import java.util.function.LongToDoubleFunction;
 import java.util.stream.LongStream;
 
-/** Records that a test makes from a seed. A pattern's id is its template, and times count from {@link #START}, a Monday. */
+/**
+ * Synthetic records, generated from a seed. A pattern's id is its template, and times count from {@link #START}, a
+ * Monday.
+ */
 public final class MadeLog {
     public static final long START = 1_772_409_600_000L;
     public static final long MINUTE = 60_000;

@@ -1,6 +1,6 @@
 package io.synap.analysis.command;
 
-/** A heap for requests with so many free bytes. Confined to one thread. */
+/** A request heap budget of a given size. Confined to one thread. */
 public final class TestHeap implements Request.Heap {
     private long free;
 

@@ -29,11 +29,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Asks questions about the patterns of all samples of Loghub together. {@code -Dsynap.loghub} names their folder, and
+ * Runs queries over the patterns of all samples of Loghub together. {@code -Dsynap.loghub} names their folder, and
  * {@code -Dsynap.model} that of the model.
  */
 class QuestionsTest {
-    /** The shares of the questions that have an answer among the first five patterns. */
+    /** The shares of the queries that have an answer among the first five patterns. */
     private record Shares(double bm25, double withSynonyms, double vectors, double fused) {}
 
     private static final Pattern LABEL = Pattern.compile(",(E\\d+),");

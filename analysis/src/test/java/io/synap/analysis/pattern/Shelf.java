@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** A book and what a worker has stored of it. */
+/** A pattern registry and its stored state. */
 final class Shelf {
     static final long NOW = Instant.parse("2026-03-01T10:00:00Z").toEpochMilli();
     static final List<String> NAMES =
