@@ -1,7 +1,8 @@
 /**
  * Benchmarks that compare Synap with Redis, RabbitMQ and NATS on the same machine. Reading order: {@code BenchMain},
- * {@code row.Row} and one row, {@code load.OpenLoop} for keys, {@code broker.Flow} for messages, {@code pubsub.Fanout}
- * for pub/sub, {@code websocket.SocketLoop} for WebSockets, {@code report.Results}, {@code guard}.
+ * {@code row.BenchmarkRow} and one row, {@code load.OpenLoopGenerator} for keys, {@code broker.BrokerLoadGenerator} for
+ * messages, {@code pubsub.FanoutLoadGenerator} for pub/sub, {@code websocket.WebSocketEventLoop} for WebSockets,
+ * {@code report.SuiteResults}, {@code guard}.
  */
 @NullMarked
 package io.synap.bench;

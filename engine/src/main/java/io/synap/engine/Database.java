@@ -5,7 +5,7 @@ import io.synap.engine.kv.KeySpace;
 import io.synap.engine.kv.KeyWalk;
 import io.synap.engine.kv.KeyWriter;
 
-/** The keys of one database in a shard. Confined to the shard's lock, except the tallies of the keys. */
+/** The keys of one database in a shard. Confined to the shard's lock, except the counters of the keys. */
 final class Database {
     final KeySpace keys;
     final KeyWriter writer;

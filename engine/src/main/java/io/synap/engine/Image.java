@@ -210,8 +210,8 @@ final class Image implements ShardImage, ImageUnits.Reader {
     }
 
     /**
-     * Items with room for this many bytes; null if the limit is reached or there is no memory, and then the image is
-     * cancelled.
+     * Items with capacity for this many bytes; null if the limit is reached or there is no memory, and then the image
+     * is cancelled.
      */
     private @Nullable ImageItems roomFor(long bytes) {
         ImageItems last = saved.peekLast();

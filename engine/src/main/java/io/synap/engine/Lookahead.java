@@ -7,7 +7,7 @@ import io.synap.protocol.Slots;
 import io.synap.protocol.memory.Memory;
 
 /**
- * Loads the memory that the next operations will read into the processor's caches. Confined to one thread.
+ * Prefetches the memory that the next operations will read into the CPU caches. Confined to one thread.
  *
  * <p>A lookup waits for memory two or three times: for the slot, for the entry, for the end of the value. This takes
  * most of an operation's time. The reads of different keys do not depend on each other, so several keys are loaded at

@@ -23,7 +23,7 @@ import io.synap.protocol.state.Sample;
 import java.util.TreeMap;
 
 /**
- * Where a shard is served, and the copy of it that arrives from another group. Confined to the shard's lock, except {@link
+ * The placement of a shard, and its incoming copy during a migration. Confined to the shard's lock, except {@link
  * #placement} and {@link #usedBytes}.
  *
  * <p>The copy is kept in pieces until it is loaded, because no image could be taken of a shard that is partly restored.

@@ -88,7 +88,7 @@ public final class Shard extends ShardKeys {
         return topics;
     }
 
-    /** The remembered results of clients' requests. Confined to the lock, except its counts. */
+    /** The cached results of clients' requests. Confined to the lock, except its counts. */
     public SessionSpace sessions() {
         return sessions;
     }

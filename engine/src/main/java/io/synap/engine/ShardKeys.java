@@ -17,7 +17,7 @@ import io.synap.engine.memory.PagePool;
 import io.synap.engine.stream.StreamSpace;
 
 /**
- * The reads of a {@link Shard}'s keys, in the database that it shows. Confined to the shard's lock, except the counts.
+ * Reads a {@link Shard}'s keys in its selected database. Confined to the shard's lock, except the counts.
  *
  * <p>Entries are identified by their address; see {@link Entry} for how long it is valid.
  */

@@ -46,7 +46,7 @@ final class ModelSessions {
         return result != null && result.isForgotten() ? ErrorCode.RESULT_FORGOTTEN : null;
     }
 
-    /** The remembered result; null for a new operation. */
+    /** The cached result; null for a new operation. */
     @Nullable
     Result result(SessionStamp stamp) {
         Session session = sessions.get(stamp.session());

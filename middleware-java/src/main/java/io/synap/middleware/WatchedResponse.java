@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The response of a servlet. It passes every byte on at once. Used by one thread at a time. */
+/** The response of a servlet. It forwards every byte at once. Used by one thread at a time. */
 final class WatchedResponse extends HttpServletResponseWrapper {
     private interface Step {
         void run() throws IOException;

@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.awaitility.core.ConditionFactory;
 
-/** Takes batches in place of a server, so that a test sees what leaves the process and can give any answer. Thread-safe. */
+/** A fake server that records the batches that leave the process, and can give any response. Thread-safe. */
 final class Receiver implements AutoCloseable {
     static final ObjectMapper JSON = new ObjectMapper();
     static final ConditionFactory SOON =

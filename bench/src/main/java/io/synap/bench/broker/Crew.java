@@ -12,8 +12,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A group of connections that stay open and together publish or take a given number of messages. It is used to fill a
- * queue, and to measure publishing and taking separately. Confined to the measuring thread.
+ * Open connections that together publish or consume a given number of messages. It is used to fill a
+ * queue, and to measure publishing and consuming separately. Confined to the measuring thread.
  */
 public final class Crew implements AutoCloseable {
     private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
@@ -64,7 +64,7 @@ public final class Crew implements AutoCloseable {
 
     /**
      * Takes this many messages, which must exist; returns the nanoseconds until the last one is acknowledged. The
-     * number must be a multiple of what all takers together take at once.
+     * number must be a multiple of what all consumers together take at once.
      */
     public long take(long count) throws IOException, InterruptedException {
         if (count % ((long) batch * takers.size()) != 0) {

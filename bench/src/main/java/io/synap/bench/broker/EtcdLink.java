@@ -13,8 +13,8 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 
 /**
- * One gRPC call after the other to etcd, with no more of HTTP/2 (RFC 9113) than that needs. A library for gRPC would take its CPU time
- * from etcd's cores, while Synap is measured with a plain socket. Confined to one thread.
+ * Sends sequential gRPC calls to etcd, with a minimal HTTP/2 (RFC 9113) client. A library for gRPC would take its CPU
+ * time from etcd's cores, while Synap is measured with a plain socket. Confined to one thread.
  */
 final class EtcdLink implements KeyClient.Link {
     private static final int READ_TIMEOUT_MILLIS = 60_000;

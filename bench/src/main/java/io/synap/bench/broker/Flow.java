@@ -18,9 +18,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 
 /**
- * The load generator for all servers. Some connections publish a batch, wait for its confirms and publish the next one;
- * others take batches. If both run, the number of messages in progress is limited, so that the rate of the slower side
- * is measured and no backlog grows. Confined to the measuring thread; each worker has one connection.
+ * The load generator for all brokers. Some connections publish a batch, wait for its confirms and publish the next one;
+ * others consume batches. If both run, the number of messages in progress is limited, so that the rate of the slower
+ * side is measured and no backlog grows. Confined to the measuring thread; each worker has one connection.
  */
 public final class Flow {
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(60);
@@ -32,12 +32,12 @@ public final class Flow {
      * The load to generate.
      *
      * @param batch the number of messages published, confirmed and taken together
-     * @param backlogMax the maximum number of messages published and not taken yet, if there are takers
+     * @param backlogMax the maximum number of messages published and not consumed yet, if there are consumers
      */
     public record Plan(int publishers, int takers, int batch, long backlogMax, Duration warmUp, Duration measured) {}
 
     /**
-     * The results. A message counts when it is taken, or when it is confirmed if there are no takers.
+     * The results. A message counts when it is consumed, or when it is confirmed if there are no consumers.
      *
      * @param serverMicros CPU time of the server per message
      * @param generatorMicros CPU time of this process per message

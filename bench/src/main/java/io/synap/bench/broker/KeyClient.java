@@ -3,7 +3,7 @@ package io.synap.bench.broker;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Keys as messages: a publisher sets keys that do not exist yet, one at a time, and nobody takes them. Thread-safe. */
+/** Keys as messages: a publisher sets new keys, one at a time, and there is no consumer. Thread-safe. */
 public abstract class KeyClient implements MessageClient {
     /** A connection that sets keys. Confined to one thread. */
     interface Link extends AutoCloseable {

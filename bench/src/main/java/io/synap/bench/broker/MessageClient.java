@@ -3,8 +3,8 @@ package io.synap.bench.broker;
 import java.io.IOException;
 
 /**
- * Uses one kind of server as a queue or as an event stream, with the server's native protocol. The taker of a queue
- * receives and acknowledges messages; the taker of a stream reads all events repeatedly from the first to the last.
+ * Uses one kind of server as a queue or as an event stream, with the server's native protocol. The consumer of a queue
+ * receives and acknowledges messages; the consumer of a stream reads all events repeatedly from the first to the last.
  * Thread-safe.
  */
 public interface MessageClient {

@@ -1,4 +1,6 @@
-/** Benchmarks of client libraries on the same server. Reading order: {@code KvDriver}, {@code PipelinedCalls}. */
+/**
+ * Benchmarks of client libraries on the same server. Reading order: {@code KvClientDriver}, {@code PipelinedCallLoad}.
+ */
 @NullMarked
 package io.synap.bench.client;
 

@@ -3,7 +3,7 @@ package io.synap.bench.guard;
 import java.util.stream.DoubleStream;
 
 /**
- * A factor, estimated from paired samples: 1.3 means 1.3 times the cost.
+ * A cost ratio, estimated from paired samples: 1.3 means 1.3 times the cost.
  *
  * @param low the true median is between {@code low} and {@code high} with a confidence of 95 %
  */

@@ -9,9 +9,9 @@ import io.synap.bench.server.RedisSource;
 import java.util.List;
 
 /**
- * What the guard measures.
+ * A workload of the regression guard.
  *
- * @param patience by how much the times of a {@link Pace} are multiplied, for long slices or much code to compile
+ * @param timeFactor by how much the times of a {@link Pace} are multiplied, for long slices or much code to compile
  * @param rivals the servers for the baseline; Redis is the first
  */
 record Family(String name, Setup setup, Load.Opener load, int patience, List<Rival> rivals) {

@@ -14,7 +14,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A connection of HTTP/1.1 that sends prepared requests. It costs far less than the server does, and unlike wrk it can
+ * An HTTP/1.1 connection that sends prepared requests. It costs far less than the server does, and unlike wrk it can
  * run for milliseconds. Confined to one thread.
  */
 final class HttpLink implements AutoCloseable {

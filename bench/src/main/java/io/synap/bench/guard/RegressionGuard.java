@@ -12,12 +12,12 @@ import java.util.OptionalDouble;
 
 /**
  * Compares new results with a stored baseline. If both have a ratio to Redis, the ratios are compared, because they are
- * valid across machines; otherwise Synap's figures are compared. Thread-safe, no state.
+ * valid across machines; otherwise Synap's metrics are compared. Thread-safe, no state.
  */
 public final class RegressionGuard {
     private RegressionGuard() {}
 
-    /** A guarded figure in both results, and by which fraction its cost has grown (negative: better). */
+    /** A guarded metric in both results, and by which fraction its cost has grown (negative: better). */
     public record Finding(String id, String compared, double before, double now, double worseBy) {
         public Severity severity() {
             // A drop from 1.00 to 0.80 must count as a quarter, in spite of rounding errors.

@@ -2,7 +2,7 @@ package io.synap.bench.guard;
 
 import java.util.Map;
 
-/** What one start of the servers has shown about a family. */
+/** The result of one trial for one workload. */
 sealed interface Run {
     /** @param rivals by their names, the CPU time of this build for an operation as a factor of theirs */
     record Measured(Duel.Result builds, Map<String, Estimate> rivals) implements Run {}

@@ -1,6 +1,6 @@
 package io.synap.bench.guard;
 
-/** How much worse a figure has become. */
+/** How much a metric has regressed. */
 public enum Severity {
     FINE("", 0),
     WARNING("warning", 0),

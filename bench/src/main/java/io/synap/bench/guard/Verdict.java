@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The runs of a family so far, and what follows from them. Each measure has its own vote: a severity holds if most of
- * the allowed runs reach it.
+ * The trial results of a workload, and whether it has regressed. Each measure has its own vote: a severity holds if
+ * most of the allowed runs reach it.
  *
  * @param stored the ratios of the baseline, by the names of the rivals
  */

@@ -1,6 +1,7 @@
 /**
- * The regression guard. {@code GuardCommand} repeats a {@code Trial}, which starts two builds and has a {@code Duel} for each
- * {@code Family}, until each {@code Verdict} is decided. {@code CompareCommand} compares two files of results.
+ * The regression guard. {@code RegressionGuardCommand} repeats a {@code RegressionTrial}, which starts two builds and
+ * has a {@code PairedRun} for each {@code RegressionWorkload}, until each {@code RegressionVerdict} is decided.
+ * {@code CompareResultsCommand} compares two files of results.
  */
 @NullMarked
 package io.synap.bench.guard;

@@ -1,6 +1,6 @@
 package io.synap.bench.load;
 
-/** An answer to a control command. Arrays are not supported; integers are returned as text. */
+/** The reply to a control command. Arrays are not supported; integers are returned as text. */
 public record Reply(Kind kind, String text) {
     /** The type of an answer. */
     public enum Kind {

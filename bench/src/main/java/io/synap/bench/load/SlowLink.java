@@ -9,7 +9,7 @@ import java.net.Socket;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 
-/** Passes connections on to a port of this machine, and reads slowly what comes from there. Thread-safe. */
+/** A TCP proxy to a local port that throttles the data from that port. Thread-safe. */
 public final class SlowLink implements AutoCloseable {
     private static final int CHUNK_BYTES = 16 << 10;
 

@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /**
  * The columns of a table, the same in every format. If there is only one other server, its column has its name; with
- * several, the title of each figure contains the name. Immutable.
+ * several, the title of each metric contains the name. Immutable.
  */
 record Columns(Optional<String> onlyPeer) {
     static Columns of(Results results) {

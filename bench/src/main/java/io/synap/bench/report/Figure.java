@@ -3,7 +3,7 @@ package io.synap.bench.report;
 import java.util.OptionalDouble;
 
 /**
- * One line of the table: the samples of Synap and of one other server. Immutable.
+ * One metric of a row: the samples of Synap and of one other server. Immutable.
  *
  * @param id stays the same across versions, because the guard and the chart use it
  * @param guarded whether the guard compares it; extreme values such as the longest pause vary too much for that
@@ -20,7 +20,7 @@ public record Figure(
         String peer,
         Series theirs) {
 
-    /** The result of comparing a figure with its target. */
+    /** The result of comparing a metric with its target. */
     public enum Mark {
         PASS("✓"),
         MISS("✗"),

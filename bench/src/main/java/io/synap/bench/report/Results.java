@@ -52,7 +52,7 @@ public record Results(Machine machine, String command, List<RowResult> rows) {
         return kept ? new Results(machine, command + "; " + later.command, List.copyOf(byName.values())) : later;
     }
 
-    /** The names of the other servers, in the order of their first figure. */
+    /** The names of the other servers, in the order of their first metric. */
     public List<String> peers() {
         return figures()
                 .filter(figure -> !figure.theirs().samples().isEmpty())

@@ -6,7 +6,7 @@ import java.util.List;
 public sealed interface RowResult {
     String row();
 
-    /** The figures, all checked, and notes for the reader. */
+    /** The metrics, all checked, and notes for the reader. */
     record Measured(
             String row, List<Figure> figures, List<String> notes, List<Curve> curves, List<Footprint> footprints)
             implements RowResult {

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalDouble;
 
-/** The samples of one figure, one per round, in order; empty if it was not measured. Immutable. */
+/** The samples of one metric, one per round, in order; empty if it was not measured. Immutable. */
 public record Series(List<Double> samples) {
     public static final Series NONE = new Series(List.of());
 

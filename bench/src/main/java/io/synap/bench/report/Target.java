@@ -2,7 +2,7 @@ package io.synap.bench.report;
 
 import java.util.Locale;
 
-/** The value that a figure must reach: a minimum if higher is better, a maximum if lower is better. */
+/** The value that a metric must reach: a minimum if higher is better, a maximum if lower is better. */
 public sealed interface Target {
     /** No target. */
     record None() implements Target {}
@@ -10,7 +10,7 @@ public sealed interface Target {
     /** A limit for the ratio of Synap to the other server. */
     record Ratio(double bound) implements Target {}
 
-    /** A limit for Synap's figure, in its unit. */
+    /** A limit for Synap's metric, in its unit. */
     record Own(double bound) implements Target {}
 
     static Target none() {

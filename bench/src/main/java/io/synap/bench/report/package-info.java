@@ -1,4 +1,4 @@
-/** Figures, their medians and targets, and the output formats: console, JSON, Markdown, SVG. */
+/** Metrics, their medians and targets, and the output formats: console, JSON, Markdown, SVG. */
 @NullMarked
 package io.synap.bench.report;
 

@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** The server of an {@link ApiRow}, ways to measure it, and the figures so far. Confined to the measuring thread. */
+/** The server of an {@link ApiRow}, ways to measure it, and the metrics so far. Confined to the measuring thread. */
 final class ApiRun {
     static final int SENDERS = 4;
 

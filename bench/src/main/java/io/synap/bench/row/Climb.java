@@ -14,7 +14,7 @@ final class Climb {
     private static final int DOUBLINGS_MAX = 10;
     private static final int HALVINGS = 3;
 
-    /** What has ended the climb. */
+    /** What has ended the search. */
     enum Limit {
         NONE,
         SERVER,

@@ -13,14 +13,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A server with one way to use it, under the name shown in the tables. Two entrants may share a source; then they also
+ * A server and its client, under the name shown in the tables. Two targets may share a source; then they also
  * share its server if they are measured in turns. Immutable.
  *
  * @param syncs whether it can be configured to fsync before it confirms
  */
 public record Entrant(String name, ServerSource source, MessageClient client, boolean syncs) {
 
-    /** An entrant with its running server. */
+    /** A target with its running server. */
     record Running(String name, BenchServer server, MessageClient client) {
         private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(30);
         private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -47,7 +47,7 @@ public record Entrant(String name, ServerSource source, MessageClient client, bo
         }
     }
 
-    /** The name for ids of figures and for the command line. */
+    /** The name for ids of metrics and for the command line. */
     public String id() {
         return id(name);
     }
@@ -60,7 +60,7 @@ public record Entrant(String name, ServerSource source, MessageClient client, bo
         return entrants.stream().map(Entrant::source).distinct().toList();
     }
 
-    /** Each entrant with the server of its source. */
+    /** Each target with the server of its source. */
     static List<Running> running(List<Entrant> entrants, Contestants contestants) {
         List<ServerSource> sources = sources(entrants);
         List<Running> running = new ArrayList<>();

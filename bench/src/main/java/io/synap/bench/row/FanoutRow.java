@@ -32,7 +32,7 @@ public final class FanoutRow implements Row {
     /**
      * The parameters of a row.
      *
-     * @param title the title of its figures
+     * @param title the title of its metrics
      */
     record Spec(String name, String title, Subject subject, int subscribers) {}
 

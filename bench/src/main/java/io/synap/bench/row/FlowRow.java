@@ -25,8 +25,8 @@ final class FlowRow implements Row {
     /**
      * The parameters of a row.
      *
-     * @param group the first part of the ids of its figures
-     * @param title the title of its figures
+     * @param group the first part of the ids of its metrics
+     * @param title the title of its metrics
      * @param item the unit that is counted, as in {@code msg/s}
      * @param preload how many messages exist at the start
      */

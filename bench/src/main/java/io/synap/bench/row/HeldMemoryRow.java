@@ -27,7 +27,7 @@ final class HeldMemoryRow implements Row {
     private final List<Entrant> entrants;
 
     /**
-     * @param group the first part of the ids of its figures
+     * @param group the first part of the ids of its metrics
      */
     HeldMemoryRow(String group, String item, List<Entrant> entrants) {
         this.group = group;

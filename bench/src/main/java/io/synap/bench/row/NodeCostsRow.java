@@ -32,7 +32,7 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 
 /**
- * What a node costs without requests: alone, and in a cluster of one, two and three groups of three. Each further group
+ * The overhead of an idle node: alone, and in a cluster of one, two and three shard groups of three. Each further group
  * adds the same to every node, so the first two clusters predict the third. Confined to the measuring thread.
  */
 final class NodeCostsRow implements Row {

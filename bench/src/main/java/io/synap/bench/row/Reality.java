@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
-/** Checks that a server really did the work that the figures describe. Thread-safe, no state. */
+/** Checks that a server really did the work that the metrics describe. Thread-safe, no state. */
 final class Reality {
     private static final int SAMPLED_KEYS = 1_000;
 

@@ -4,7 +4,7 @@ import io.synap.bench.report.RowResult;
 import java.io.IOException;
 import java.util.Optional;
 
-/** A group of figures that are measured on separate servers. */
+/** A group of metrics that are measured on separate servers. */
 public interface Row {
     String name();
 

@@ -51,7 +51,7 @@ public final class Rows {
         return byName(List.of(new CollectionsRow()));
     }
 
-    /** The rows of {@code bench queue}; the first entrant is Synap. */
+    /** The rows of {@code bench queue}; the first target is Synap. */
     public static Map<String, Row> queue(List<Entrant> entrants) {
         List<Entrant> synced = entrants.stream().filter(Entrant::syncs).toList();
         return byName(List.of(
@@ -83,7 +83,7 @@ public final class Rows {
                 new DepthRow(entrants.getFirst())));
     }
 
-    /** The rows of {@code bench stream}; the first entrant is Synap. */
+    /** The rows of {@code bench stream}; the first target is Synap. */
     public static Map<String, Row> stream(List<Entrant> entrants) {
         return byName(List.of(
                 new FlowRow(
@@ -182,7 +182,7 @@ public final class Rows {
         return byName(List.of(new FullSyncRow(), new SlowReplicaRow()));
     }
 
-    /** The rows of {@code bench cluster}; the first entrant of each list is Synap. */
+    /** The rows of {@code bench cluster}; the first target of each list is Synap. */
     public static Map<String, Row> cluster(List<Entrant> keys, List<Entrant> queues) {
         return byName(List.of(
                 new FlowRow(

@@ -14,7 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Collects the samples of a row's figures for each server, round by round. Confined to the measuring thread. */
+/** Collects the samples of a row's metrics for each server, round by round. Confined to the measuring thread. */
 final class Samples {
     private final Map<String, Map<String, List<Double>>> byContestant = new LinkedHashMap<>();
 
@@ -25,20 +25,20 @@ final class Samples {
                 .add(value);
     }
 
-    /** A figure compared with Redis and checked by the regression guard. */
+    /** A metric compared with Redis and checked by the regression guard. */
     Figure figure(String id, String title, String unit, Better better) {
         return new Figure(
                 id, title, unit, better, Targets.of(id), true, ours(id), "Redis", series(RedisSource.NAME, id));
     }
 
-    /** A figure compared with Redis that varies too much for the guard. */
+    /** A metric compared with Redis that varies too much for the guard. */
     Figure unguarded(String id, String title, String unit, Better better) {
         return new Figure(
                 id, title, unit, better, Targets.of(id), false, ours(id), "Redis", series(RedisSource.NAME, id));
     }
 
     /**
-     * Repeats each figure that is compared with Redis for the other servers that have samples of it. Their ids contain
+     * Repeats each metric that is compared with Redis for the other servers that have samples of it. Their ids contain
      * the server's name before the last part: {@code p64.set.p64.valkey.throughput}.
      */
     List<Figure> forEachPeer(List<Figure> figures) {
@@ -79,20 +79,20 @@ final class Samples {
         return Entrant.id(peer).startsWith("valkey");
     }
 
-    /** A figure of Synap only. */
+    /** A metric of Synap only. */
     Figure own(String id, String title, String unit, Better better) {
         return new Figure(id, title, unit, better, Targets.of(id), true, ours(id), "", Series.NONE);
     }
 
-    /** A figure of Synap only that varies too much for the guard. */
+    /** A metric of Synap only that varies too much for the guard. */
     Figure ownUnguarded(String id, String title, String unit, Better better) {
         return new Figure(id, title, unit, better, Targets.of(id), false, ours(id), "", Series.NONE);
     }
 
     /**
-     * One figure for each of the other servers, checked by the guard. The server's name is inserted before the last
+     * One metric for each of the other servers, checked by the guard. The server's name is inserted before the last
      * part of the id: {@code queue.everysec.rabbitmq-quorum.throughput}. The samples have the id without it. If there
-     * are no other servers, the result is one figure of Synap.
+     * are no other servers, the result is one metric of Synap.
      */
     List<Figure> beside(List<String> peers, String id, String title, String unit, Better better) {
         List<Figure> figures = new ArrayList<>();

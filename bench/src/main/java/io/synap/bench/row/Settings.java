@@ -20,7 +20,7 @@ public record Settings(
         Duration mixedLoad,
         int clients) {
 
-    /** A quick run does a tenth of the work: enough to check that it runs, but the figures are not reliable. */
+    /** A quick run does a tenth of the work: enough to check that it runs, but the metrics are not reliable. */
     long count(long full) {
         return quick ? full / 10 : full;
     }

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Lets a server take snapshots. Thread-safe, no state. */
+/** Triggers snapshots on a server. Thread-safe, no state. */
 final class Snapshots {
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(5);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);

@@ -3,7 +3,7 @@ package io.synap.bench.row;
 import io.synap.bench.report.Target;
 import java.util.Map;
 
-/** The targets of all figures. Thread-safe, no state. */
+/** The targets of all metrics. Thread-safe, no state. */
 final class Targets {
     private static final Map<String, Target> TARGETS = Map.ofEntries(
             ratio("p64.set.p64.throughput", 4),

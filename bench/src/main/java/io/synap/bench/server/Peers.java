@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** The peers that {@code --peers} has chosen from the catalogue, which is in {@code Peer}. Immutable. */
+/** The peers that {@code --peers} has chosen from the catalogue, which is in {@code ComparedServer}. Immutable. */
 public final class Peers {
     public static final Peers NONE = new Peers(Map.of());
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9-]{0,31}");

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Several Synap servers that agree on every write. The load goes to their leader. Thread-safe. */
+/** Starts a Raft cluster of Synap servers. The load goes to their leader. Thread-safe. */
 public final class SynapCluster implements ServerSource {
     private final Children children;
     private final Path home;

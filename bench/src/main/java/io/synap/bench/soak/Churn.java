@@ -14,7 +14,7 @@ import java.time.Duration;
 
 /**
  * Each step connects, subscribes, creates a queue, a room and a group, and removes those of the step before. No name
- * is used twice, so whatever the server keeps of a name or a connection adds up. Confined to the thread of its lane.
+ * is used twice, so whatever the server keeps of a name or a connection adds up. Confined to its runner's thread.
  */
 final class Churn implements Load {
     private final Run run;

@@ -10,17 +10,17 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
-/** All clients of a run. Confined to the measuring thread; each lane has a thread of its own. */
+/** All clients of a run. Confined to the measuring thread; each runner has a thread of its own. */
 final class Clients implements AutoCloseable {
     /**
-     * A lane waits for each answer, which takes milliseconds if the server syncs. So a higher rate has more sets of
-     * lanes, each with its own connections and data.
+     * A runner waits for each answer, which takes milliseconds if the server syncs. So a higher rate has more sets of
+     * runners, each with its own connections and data.
      */
     private static final int SET_STEPS_PER_SECOND_MAX = 400;
 
     /**
-     * A step on stored data is up to three requests in turn, and in a cluster each waits for a majority. One lane would
-     * be busy all the time, and its own backlog would count as the latency of the servers.
+     * A step on stored data is up to three requests in turn, and in a cluster each waits for a majority. One runner
+     * would be busy all the time, and its own backlog would count as the latency of the servers.
      */
     private static final int CLUSTER_STORE_LANES = 4;
 
@@ -92,7 +92,7 @@ final class Clients implements AutoCloseable {
         return connections.getLast();
     }
 
-    /** Ends the load, and waits until each lane has looked for its last writes. */
+    /** Ends the load, and waits until each runner has looked for its last writes. */
     void finish() throws InterruptedException {
         end.countDown();
         long deadline = System.nanoTime() + FINISH_TIMEOUT.toNanos();

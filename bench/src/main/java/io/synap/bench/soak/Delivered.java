@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/** A load whose writes a consumer must receive, and report to the ledger. Confined to the thread of its lane. */
+/** A load whose writes a consumer must receive, and report to the ledger. Confined to its runner's thread. */
 record Delivered(Ledger ledger, Ledger.Write write) implements Load {
     /** Longer than a restart, and than all leases and retries of a message. */
     static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -35,7 +35,7 @@ record Delivered(Ledger ledger, Ledger.Write write) implements Load {
         ledger.end();
     }
 
-    /** Returns when the condition holds, or the patience is over. */
+    /** Returns when the condition holds, or the timeout expires. */
     static void await(BooleanSupplier condition) throws InterruptedException {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (!condition.getAsBoolean() && System.nanoTime() - deadline < 0) {

@@ -47,7 +47,7 @@ enum Gauge {
                 : String.format(Locale.ROOT, "%s %.1f %s", id(), value, unit);
     }
 
-    /** A member's log of agreed entries takes longer than a warm-up to fill: 256 MB on disk, and 16 MB on the heap. */
+    /** A member's log of Raft entries takes longer than a warm-up to fill: 256 MB on disk, and 16 MB on the heap. */
     double allowance(double level, boolean member) {
         double entries = switch (this) {
             case HEAP, RESIDENT -> 16;

@@ -7,8 +7,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * An ordinary load with planted incidents. The alert of its rule must fire once in each incident and end once, and must
- * not fire between them. Thread-safe, for one lane.
+ * An ordinary load with injected incidents. The alert of its rule must fire once in each incident and end once, and
+ * must not fire between them. Thread-safe, for one runner.
  */
 final class Incidents implements Load {
     /** With a kill every four minutes, every third incident begins two seconds before the leader is killed. */

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A client in a process of its own, which is killed while it holds messages of a queue and events of a group. Other
- * consumers must get them. Confined to the thread of its lane.
+ * consumers must get them. Confined to its runner's thread.
  */
 record KilledClient(Run run, Children children, String queue, String room) implements Load {
     static final double STEPS_PER_SECOND = 1 / 20.0;

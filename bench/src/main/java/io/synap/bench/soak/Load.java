@@ -2,7 +2,7 @@ package io.synap.bench.soak;
 
 import java.io.IOException;
 
-/** What one client does again and again. Confined to the thread of its {@link Lane}. */
+/** The step that one client repeats. Confined to the thread of its {@link Lane}. */
 @FunctionalInterface
 interface Load {
     void step() throws IOException, InterruptedException;

@@ -26,8 +26,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 /**
- * What a night adds to the load: jobs, a schedule, and a service whose logs and requests have incidents. It has the
- * webhook that receives the alerts. Confined to the measuring thread.
+ * The extra load of an overnight run: jobs, a schedule, and a service whose logs and requests have incidents. It has
+ * the webhook that receives the alerts. Confined to the measuring thread.
  */
 final class Night implements AutoCloseable {
     /** With these, the history of jobs is full and windows are closed within the warm-up. */

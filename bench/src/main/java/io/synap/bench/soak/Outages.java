@@ -4,12 +4,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** When servers were away on purpose. Times are those of {@link System#nanoTime}. Thread-safe. */
+/** The periods of planned server downtime. Times are those of {@link System#nanoTime}. Thread-safe. */
 final class Outages {
     /** Clients need this time to find the server again, and a member to catch up. */
     private static final long RECOVERY_NANOS = Duration.ofSeconds(8).toNanos();
 
-    /** What a kill can take from a server that does not sync before it answers, with room for a busy machine. */
+    /** What a kill can take from a server that does not sync before it answers, with a margin for a busy machine. */
     private static final long UNSYNCED_NANOS = Duration.ofSeconds(1).toNanos();
 
     /** Longer than any run, and short enough for differences of times. */

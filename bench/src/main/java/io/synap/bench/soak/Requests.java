@@ -12,7 +12,7 @@ import java.util.TreeMap;
 
 /**
  * Records of requests, which must add up in the window of each minute and over the whole run. A batch without an answer
- * may count or not. Confined to the thread of its lane.
+ * may count or not. Confined to its runner's thread.
  */
 final class Requests implements Load {
     static final int BATCH = 40;

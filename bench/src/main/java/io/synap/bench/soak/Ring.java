@@ -4,7 +4,7 @@ import java.io.IOException;
 
 /**
  * A load on stored data with a bounded size: each step checks the oldest write and then replaces it. So each write is
- * read some seconds later, and across a kill if one comes between. Confined to the thread of its lane.
+ * read some seconds later, and across a kill if one comes between. Confined to its runner's thread.
  */
 record Ring(Ledger ledger, int size, Lookup lookup, Ledger.Write write) implements Load {
     /** Asks the server whether it has a write. */

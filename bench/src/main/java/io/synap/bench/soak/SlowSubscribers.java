@@ -15,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Large messages to a subscriber that is too slow, and to sockets that read nothing: of the Redis protocol, of
- * server-sent events and of a WebSocket. Confined to the thread of its lane.
+ * server-sent events and of a WebSocket. Confined to its runner's thread.
  */
 final class SlowSubscribers implements Load, AutoCloseable {
     static final int STEPS_PER_SECOND = 8;

@@ -19,7 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The loads on data that is read again: keys, collections, a room and logs. Each is confined to its lane. */
+/** The loads on data that is read again: keys, collections, a room and logs. Each is confined to its runner. */
 final class Stores {
     /** How many writes each load keeps. */
     private static final int SIZE = 500;

@@ -9,7 +9,7 @@ import java.time.LocalDate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where and when the figures were measured.
+ * Where and when the metrics were measured.
  *
  * @param peers the names and versions of the other servers; older results have {@code redis} instead
  * @param pinning which CPUs the servers and the generator had; older results lack it

@@ -1,6 +1,6 @@
 package io.synap.bench.system;
 
-/** A figure could not be measured, or a check of its result failed. Only its row fails. */
+/** A metric could not be measured, or a check of its result failed. Only its row fails. */
 public final class MeasurementException extends RuntimeException {
     public MeasurementException(String message) {
         super(message);

@@ -1,7 +1,7 @@
 /**
  * The load for WebSockets: a minimal implementation of RFC 6455 with many connections on one thread. Reading order:
- * {@code SocketLoop}, {@code Link}, {@code FrameReader}; then the benchmarks {@code RoomAudience}, {@code IdleSockets},
- * {@code QueueSubscriber}.
+ * {@code WebSocketEventLoop}, {@code BenchWebSocket}, {@code WebSocketFrameDecoder}; then the benchmarks
+ * {@code RoomFanoutLoad}, {@code IdleWebSockets}, {@code QueueSubscriber}.
  */
 @NullMarked
 package io.synap.bench.websocket;

@@ -5,7 +5,7 @@ import io.synap.client.error.SynapClientException;
 import java.util.List;
 import java.util.Map;
 
-/** Says what to do about the usual reasons why a server that runs cannot be used. Stateless. */
+/** Gives hints for the usual errors when connecting to a running server. Stateless. */
 final class ConnectionAdvice {
     private static final String PORT_OR_TLS = "use the server's port for HTTP, and https://HOST:PORT if it has TLS";
 

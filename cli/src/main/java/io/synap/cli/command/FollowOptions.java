@@ -50,7 +50,7 @@ public final class FollowOptions {
         }
     }
 
-    /** Passes events to a taker until the options end it. */
+    /** Passes events to a handler until the options end it. */
     public static <T> int follow(Invocation run, Flow.Publisher<T> source, Follower.Taker<T> taker) {
         return Follower.run(source, run.get(COUNT), run.find(TIME), taker);
     }

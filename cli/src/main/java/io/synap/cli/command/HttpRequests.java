@@ -29,7 +29,7 @@ import javax.net.ssl.SSLHandshakeException;
 
 /**
  * Plain HTTP requests, for uploads and for commands about a server itself. A member of a cluster answers the latter itself, also without a
- * leader, but passes a WebSocket on to its leader. Stateless.
+ * leader, but forwards a WebSocket to its leader. Stateless.
  */
 public final class HttpRequests {
     private static final String API = "/api/v1";
@@ -137,8 +137,8 @@ public final class HttpRequests {
     }
 
     /**
-     * Posts arguments, and passes on the server-sent events of the response, each with one line of JSON. Returns the data of the
-     * event {@code done}.
+     * Posts arguments, and emits the server-sent events of the response, each with one line of JSON. Returns the data
+     * of the event {@code done}.
      *
      * @param timeout until the response starts
      * @throws SynapClientException also for an event {@code error}, and if the response breaks
@@ -193,7 +193,7 @@ public final class HttpRequests {
 
     private static SynapClientException refusal(String method, int status, String body) {
         if (status >= 502 && !body.startsWith("{")) {
-            // A proxy may have passed on the request before it lost the server.
+            // A proxy may have forwarded the request before it lost the server.
             return SynapClientException.of(
                     method.equals("GET") ? ClientFault.NOT_CONNECTED : ClientFault.CONNECTION_LOST,
                     "a proxy answers " + status + " in the place of the server",

@@ -29,7 +29,7 @@ public final class Pages {
         return ExitCodes.OK;
     }
 
-    /** Passes on up to {@code --limit} objects, and returns whether there may be more. */
+    /** Emits up to {@code --limit} objects, and returns whether there may be more. */
     public static boolean forEach(
             Invocation run, String command, Supplier<RequestBuilder> request, Consumer<Value> taker) {
         long limit = run.get(LIMIT);

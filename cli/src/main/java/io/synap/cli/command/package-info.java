@@ -1,5 +1,7 @@
-/** How commands are defined, run and reported. Reading order: {@code ClientCommand}, {@code Parameter}, {@code Invocation},
- * {@code Printer}, {@code Failures}. */
+/**
+ * How commands are defined, run and reported. Reading order: {@code ClientCommand}, {@code CliParameter},
+ * {@code CliInvocation}, {@code ResultPrinter}, {@code CliErrorReporter}.
+ */
 @NullMarked
 package io.synap.cli.command;
 

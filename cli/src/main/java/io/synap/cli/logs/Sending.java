@@ -34,7 +34,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The commands that bring lines to a project. Stateless. */
+/** The commands that ingest lines into a project. Stateless. */
 final class Sending {
     private static final Parameter<Path> FILE =
             Parameter.file("FILE", "", "The log, also with gzip; - for standard input.");

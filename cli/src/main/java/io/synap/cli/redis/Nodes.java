@@ -51,7 +51,7 @@ final class Nodes implements AutoCloseable {
     /** @param connect opens a connection and logs in */
     Nodes(ServerAddress first, Function<ServerAddress, RespConnection> connect) {
         List<Value> ranges;
-        // On a connection of its own, because a member does not pass on the commands of a client that has asked for
+        // On a connection of its own, because a member does not forward the commands of a client that has asked for
         // slots.
         try (RespConnection asking = connect.apply(first)) {
             ranges = new Node(asking)

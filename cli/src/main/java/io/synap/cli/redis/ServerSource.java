@@ -194,7 +194,7 @@ final class ServerSource implements Source {
         }
     }
 
-    /** Passes on the items of a reply to DUMP; none if the key does not exist. */
+    /** Emits the items of a reply to DUMP; none if the key does not exist. */
     static void receiveValue(RespConnection server, Consumer<Item> items) {
         try {
             var _ = server.receive((in, length) -> Payload.readValue(in, length, STRING_BYTES_MAX, items));

@@ -1,6 +1,6 @@
 package io.synap.cli.redis;
 
-/** What is imported. Confined to one run. */
+/** The source of an import. Confined to one run. */
 interface Source extends AutoCloseable {
 
     /** No server accepts a larger value. */

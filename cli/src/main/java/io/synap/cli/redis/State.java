@@ -12,7 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** How far an import is, and its results so far. It is stored as JSON. Confined to one run. */
+/** The position of an import, and its results so far. It is stored as JSON. Confined to one run. */
 final class State {
 
     private static final ObjectMapper JSON = new ObjectMapper();

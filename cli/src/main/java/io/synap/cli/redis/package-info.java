@@ -1,6 +1,6 @@
 /**
- * The import from Redis. A {@code Source} passes keys to the {@code Importer}, which writes them over the Redis protocol. Every
- * key appears in the server at once and complete, so any part of an import can be repeated.
+ * The import from Redis. A {@code ImportSource} passes keys to the {@code RedisImporter}, which writes them over the
+ * Redis protocol. Every key appears in the server at once and complete, so any part of an import can be repeated.
  */
 @NullMarked
 package io.synap.cli.redis;

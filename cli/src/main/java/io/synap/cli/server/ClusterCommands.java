@@ -10,7 +10,7 @@ import io.synap.cli.command.Parameter;
 import io.synap.client.wire.Value;
 import java.util.List;
 
-/** The group {@code cluster}: servers that agree on every write. Stateless. */
+/** The group {@code cluster}: servers that replicate with Raft. Stateless. */
 public final class ClusterCommands {
     private static final List<String> COLUMNS = List.of("name", "address", "role", "answers", "behind", "version");
 

@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** The commands of the group {@code cluster} about its groups of nodes, and their shards. Stateless. */
+/** The commands of the group {@code cluster} about its shard groups, and their shards. Stateless. */
 final class ShardCommands {
 
     private static final List<String> COLUMNS = List.of("group", "leader", "shards", "keys", "used_bytes", "members");

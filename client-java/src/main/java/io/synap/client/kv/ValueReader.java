@@ -5,7 +5,7 @@ import io.synap.client.codec.Decoding;
 import io.synap.client.wire.WireValue;
 import java.util.Optional;
 
-/** Decodes values from answers. If the codec fails, the error names the key. Immutable. */
+/** Decodes values from responses. If the codec fails, the error names the key. Immutable. */
 final class ValueReader<V> {
     private final Codec<V> codec;
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One subscriber of a {@link PullPublisher}. Thread-safe. At most one request is in progress, and it asks for no more
- * items than the subscriber requested, so all of them can be passed on at once. The subscriber's methods are called one
+ * items than the subscriber requested, so all of them can be emitted at once. The subscriber's methods are called one
  * after another: {@code running} is true while a task is active that may do so.
  */
 final class PullFlow<T> implements Flow.Subscription {

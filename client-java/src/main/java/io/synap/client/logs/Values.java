@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.Function;
 
-/** Reads what several answers have in common. Stateless. */
+/** Decodes the common fields of responses. Stateless. */
 final class Values {
     private Values() {}
 

@@ -5,7 +5,7 @@ import io.synap.client.transport.Call;
 import io.synap.client.wire.Value;
 import java.util.List;
 
-/** Converts answers to results. Stateless. */
+/** Decodes queue responses. Stateless. */
 final class Answers {
     /** For commands that return nothing. */
     // Null is the only value of Void.

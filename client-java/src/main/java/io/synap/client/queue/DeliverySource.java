@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The messages that the server delivers to one worker, many in one event. Thread-safe. It is made for
  * {@link io.synap.client.work.Work}, whose subscriber never blocks and accepts items from several threads at once. So
- * the items are passed on directly from the transport's thread.
+ * the items are emitted directly from the transport's thread.
  */
 final class DeliverySource<T> implements Flow.Publisher<Held<T>> {
     private static final Command SUBSCRIBE = Command.once("queue.subscribe");
@@ -128,7 +128,7 @@ final class DeliverySource<T> implements Flow.Publisher<Held<T>> {
             open.credit(more);
         }
 
-        /** The waiting messages that may be passed on. */
+        /** The waiting messages that may be emitted. */
         private List<Held<T>> due() {
             if (beyondDemand.isEmpty() || demand == 0) {
                 return List.of();

@@ -1,6 +1,6 @@
 package io.synap.client.queue;
 
-/** A message that a worker holds. Guarded by its {@link InHand}. */
+/** An in-flight message of a worker. Guarded by its {@link InHand}. */
 final class Held<T> {
     /** The state of processing. */
     enum State {

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The messages that a worker holds. It is kept when the connection is lost, so that this worker does not process a
+ * The in-flight messages of a worker. It is kept when the connection is lost, so that this worker does not process a
  * message twice. Thread-safe.
  *
  * <p>After a lost connection the server delivers the unsettled messages again. If a message is still being processed,

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
-/** Acknowledges, returns and rejects a worker's messages, and extends their leases. Thread-safe. */
+/** Acks, nacks and rejects a worker's messages, and extends their leases. Thread-safe. */
 final class LeaseKeeper<T> implements Settling<Held<T>> {
     private static final Command ACK = Command.inSession("queue.ack");
     private static final Command NACK = Command.inSession("queue.nack");
@@ -39,8 +39,8 @@ final class LeaseKeeper<T> implements Settling<Held<T>> {
     /**
      * How a worker treats failures.
      *
-     * @param retry how a failed message is given back
-     * @param hopeless which failures reject the message at once
+     * @param retry how a failed message is nacked
+     * @param permanentFailure which failures reject the message at once
      */
     record Policy(long leaseMillis, Nack retry, Predicate<Throwable> hopeless, WorkerListener listener) {}
 
@@ -174,7 +174,7 @@ final class LeaseKeeper<T> implements Settling<Held<T>> {
                         : new Failure<>(left, NACK, policy.retry.because(cut).writeTo(more)));
     }
 
-    /** Asks the application's predicate. If it throws an exception, the message is given back. */
+    /** Asks the application's predicate. If it throws an exception, the message is nacked. */
     private boolean isHopeless(Throwable reason) {
         try {
             return policy.hopeless.test(reason);
@@ -226,7 +226,7 @@ final class LeaseKeeper<T> implements Settling<Held<T>> {
             heldMessages.trust();
             return;
         }
-        // Processing continues whatever the answers are: at worst an ack is refused.
+        // Processing continues whatever the responses are: at worst an ack is refused.
         var _ = extend(items).whenComplete((nothing, never) -> heldMessages.trust());
     }
 

@@ -11,12 +11,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Settles the events of a shared group's worker. Thread-safe. */
+/** Acks and nacks the events of a shared group's worker. Thread-safe. */
 final class GroupSettling<T> implements Settling<GroupDelivery<T>> {
     private static final int BATCH_MAX = 500;
     private static final int UNDER_WAY_MAX = 2;
 
-    /** An event to give back. */
+    /** An event to nack. */
     private record Failed<T>(GroupDelivery<T> delivery, Throwable reason) {}
 
     private final SharedGroup<T> group;

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A worker's membership in a group, from the latest answer of the server. Thread-safe. The worker's thread joins, sends
- * heartbeats and releases partitions; handlers check whether the member still owns a partition.
+ * A worker's membership in a group, from the latest response of the server. Thread-safe. The worker's thread joins,
+ * sends heartbeats and releases partitions; handlers check whether the member still owns a partition.
  */
 final class Membership {
     /** How long handlers rely on the server's last answer. */
@@ -24,7 +24,7 @@ final class Membership {
     private final String group;
     private final String member;
     private final Optional<Duration> sessionTimeout;
-    /** Locked while a request is in progress, so that threads which ask at the same time share the answer. */
+    /** Locked while a request is in progress, so that threads which ask at the same time share the response. */
     private final Object asking = new Object();
 
     private volatile MemberAssignment place;

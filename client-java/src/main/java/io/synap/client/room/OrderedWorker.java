@@ -240,8 +240,8 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
     }
 
     /**
-     * Sends the offsets of processed events and waits for the answer. It waits at most as long as the session timeout,
-     * and renews the session meanwhile.
+     * Sends the offsets of processed events and waits for the response. It waits at most as long as the session
+     * timeout, and renews the session meanwhile.
      */
     private void awaitCommits(Membership joined) {
         CompletionStage<Boolean> answer = commits.answer().thenApply(done -> true);

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Decodes common parts of answers. Stateless. */
+/** Decodes the common fields of responses. Stateless. */
 final class Values {
     private Values() {}
 

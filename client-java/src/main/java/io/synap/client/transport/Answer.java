@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The future of an answer, or of a value derived from it. Thread-safe. Blocking on a thread that receives answers fails
- * with WOULD_BLOCK, because the answer could then never arrive.
+ * The future of a response, or of a value derived from it. Thread-safe. Blocking on a thread that receives responses
+ * fails with WOULD_BLOCK, because the response could then never arrive.
  */
 class Answer<T> extends CompletableFuture<T> {
     @Override

@@ -63,7 +63,7 @@ final class Backlog {
     }
 
     /**
-     * Adds a call as soon as there is room; returns null, or the reason why it was not added.
+     * Adds a call as soon as there is capacity; returns null, or the reason why it was not added.
      *
      * @param waitMax how long to block; if empty, until the call's deadline, or not at all if the server cannot be
      * reached
@@ -169,7 +169,7 @@ final class Backlog {
         }
     }
 
-    /** A control frame must be sent: a ping, or the answer to one. */
+    /** A control frame must be sent: a ping, or the response to one. */
     void requestControl() {
         lock.lock();
         try {

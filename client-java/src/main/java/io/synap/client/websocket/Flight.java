@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call with the transport's data about it. Confined to its current owner: first the backlog's lock, then the wire
+ * A call with its transport state. Confined to its current owner: first the backlog's lock, then the wire
  * lock, then the lock of the calls in flight.
  */
 final class Flight {

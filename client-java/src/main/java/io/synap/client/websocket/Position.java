@@ -7,7 +7,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Where a subscription continues when it is opened again. One to a topic has a cursor for each partition. Not thread-safe. */
+/**
+ * Where a subscription resumes when it is reopened. One to a topic has a cursor for each partition. Not thread-safe.
+ */
 final class Position {
 
     /** The numbers of the partitions, by the names of their rooms. */

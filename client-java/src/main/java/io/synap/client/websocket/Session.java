@@ -4,7 +4,7 @@ import java.security.SecureRandom;
 import java.util.BitSet;
 
 /**
- * The session in which calls are repeated, and the state of its call numbers. Thread-safe.
+ * The session that makes retries idempotent, and its call numbers. Thread-safe.
  *
  * <p>The server remembers the results of a window of numbers. A number is assigned only if every number that is a whole
  * window older is answered. So the result of a repeated call is always remembered.

@@ -20,7 +20,7 @@ final class FewMembers extends AbstractMap<String, Value> {
     private Value[] values = new Value[MAX];
     private int count;
 
-    /** Adds a member; false if there is no room. The first member of a name is kept. */
+    /** Adds a member; false if it is full. The first member of a name is kept. */
     boolean add(String name, Value value) {
         if (count == MAX) {
             return false;

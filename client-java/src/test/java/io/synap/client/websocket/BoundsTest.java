@@ -133,7 +133,7 @@ final class BoundsTest {
             // A thread that waits for the call itself can be the one that runs its callback.
             Waiting.await().until(() -> fromCallback.size() == 10);
 
-            // Two wait and two are in flight. The sender makes room at any moment, so the last call can be one of them.
+            // Two wait and two are in flight. The sender frees space at any time, so the last call can be one of them.
             Waiting.await()
                     .until(() -> fromCallback.stream().filter(Call::isDone).count() >= 6);
             for (Call<Value> refused :

@@ -26,7 +26,7 @@ public final class Outcome {
         return applied || recalled;
     }
 
-    /** Whether this is the remembered result of an earlier execution; then nothing changed now. */
+    /** Whether this is the cached result of an earlier execution; then nothing changed now. */
     public boolean recalled() {
         return recalled;
     }

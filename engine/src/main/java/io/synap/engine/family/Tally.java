@@ -4,8 +4,8 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * A count that any thread may read. It is changed only under its shard's lock, so it needs no atomic addition; readers
- * see a recent value.
+ * A counter that any thread may read. It is changed only under its shard's lock, so it needs no atomic addition;
+ * readers see a recent value.
  */
 public final class Tally {
     private static final VarHandle VALUE;

@@ -54,7 +54,7 @@ public final class ImageItems implements AutoCloseable {
         return length == 0;
     }
 
-    /** Makes room for this many more bytes. */
+    /** Reserves space for this many more bytes. */
     public void ensure(long more) {
         if (region.bytes() - length >= more) {
             return;

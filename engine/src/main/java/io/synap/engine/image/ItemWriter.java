@@ -4,7 +4,7 @@ import io.synap.protocol.memory.Memory;
 
 /**
  * Writes an item of an image field by field, in the format that {@link io.synap.protocol.operation.BodyReader} reads.
- * {@link ImageUnit#imageBytes} has made room for it. Confined to its owner.
+ * {@link ImageUnit#imageBytes} has reserved space for it. Confined to its owner.
  */
 public final class ItemWriter {
     private long at;

@@ -69,7 +69,9 @@ public final class Entry {
         return ValueType.ofCode((flags(entry) & TYPE_MASK) >>> TYPE_SHIFT);
     }
 
-    /** Whether it is no collection. The methods for values are for strings; {@code Items} reads a collection. */
+    /**
+     * Whether it is no collection. The methods for values are for strings; {@code CollectionCursor} reads a collection.
+     */
     public static boolean isString(long entry) {
         return (flags(entry) & TYPE_MASK) == 0;
     }

@@ -3,8 +3,8 @@ package io.synap.engine.kv;
 import io.synap.protocol.operation.ValueType;
 
 /**
- * A collection in one of its two forms, and a cursor in it. Confined to its owner, which reuses it. It knows no time: expired fields are
- * items like others. A change ends the cursor.
+ * A collection in one of its two encodings, and a cursor in it. Confined to its owner, which reuses it. It knows no
+ * time: expired fields are items like others. A change ends the cursor.
  */
 abstract sealed class Form permits Packed, Trees {
     /** The item at the cursor. */

@@ -32,7 +32,7 @@ public final class Items implements AutoCloseable {
 
     private final Trees trees = new Trees(null);
     private final Item wanted = new Item();
-    /** Where the references of a retained reader are given back. */
+    /** Where the references of a retained reader are released. */
     private final AtomicReference<@Nullable Pages> holder = new AtomicReference<>();
 
     private @Nullable Packed packed;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The keys of a shard: entries, index, deadlines and counts, which are always consistent. Confined to its shard's lock,
- * except the tallies.
+ * except the counters.
  *
  * <p>Every change uses {@link #store}, {@link #remove} or {@link #clear}. Each of them first lets the open images save
  * what they have not read yet.

@@ -14,7 +14,7 @@ import java.util.Arrays;
  * <p>Source: Fagin et al., "Extendible hashing", 1979.
  */
 public final class KeyTable {
-    /** The maximum depth of the directory; cursors have room for as many bits. */
+    /** The maximum depth of the directory; cursors have capacity for as many bits. */
     static final int DEPTH_MAX = 28;
 
     private static final int MERGED_PER_SLICE = 4;

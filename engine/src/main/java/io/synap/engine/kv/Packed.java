@@ -66,7 +66,7 @@ final class Packed extends Form {
         return this;
     }
 
-    /** Continues in a copy with room for any change. */
+    /** Continues in a copy with capacity for any change. */
     Packed changeable() {
         makeCopy(2 * Entry.INLINE_VALUE_BYTES_MAX);
         return this;

@@ -170,7 +170,7 @@ final class Page {
         return (int) (((Memory.getLong(slot(page, at)) >> 1) - (key >> 1)) >>> 63);
     }
 
-    /** Copies a record into the gap, which must have room for it and its slot. */
+    /** Copies a record into the gap, which must have capacity for it and its slot. */
     static void insert(long page, int at, long key, long record, int length) {
         int slots = slots(page);
         int offset = Memory.getUnsignedShort(page + HEAP) - length;

@@ -145,7 +145,7 @@ public final class Pages {
         }
     }
 
-    /** Drops the references that readers have given back; so a tree that was read is changed in place again. */
+    /** Drops the references that readers have released; so a tree that was read is changed in place again. */
     void releaseClosed() {
         for (Long root = closed.poll(); root != null; root = closed.poll()) {
             release(root);

@@ -5,7 +5,7 @@ import io.synap.engine.memory.Slab;
 import java.util.List;
 
 /**
- * The content of a shard after everything was removed at once, until its memory is freed. Confined to its shard's lock.
+ * The flushed content of a shard, until its memory is freed. Confined to its shard's lock.
  *
  * <p>Removing everything only sets it aside, whatever its size; it is freed in small steps. While images read it, it
  * stays unchanged.

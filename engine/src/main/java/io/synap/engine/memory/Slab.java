@@ -9,8 +9,8 @@ import io.synap.protocol.memory.Memory;
  * blocks, and links to other pages of the same kind. So a block's page is found by masking its address. A page without
  * used blocks is returned to the pool at once. The sizes and addresses of blocks are multiples of 16 bytes.
  *
- * <p>A page that is less than half full is sparse. It gets new blocks only if no other page has room. If many pages are
- * sparse, {@link #empty} moves the blocks of one after another to other pages.
+ * <p>A page that is less than half full is sparse. It gets new blocks only if no other page has space. If many pages
+ * are sparse, {@link #empty} moves the blocks of one after another to other pages.
  *
  * <pre>
  *  0  i32  size class
@@ -128,7 +128,7 @@ public final class Slab {
     }
 
     /**
-     * Moves a few blocks out of sparse pages if there are many. Every used block must belong to the tenant. False if
+     * Moves a few blocks out of sparse pages if there are many. Every used block must belong to the owner. False if
      * there was nothing to do.
      */
     public boolean empty(Tenant tenant) {

@@ -93,7 +93,7 @@ final class History {
         Memory.fill(history, HEADER_BYTES, (byte) 0);
     }
 
-    /** Adds an event; if there are eight already, the oldest is removed. The section must have room for it. */
+    /** Adds an event; if there are eight already, the oldest is removed. The section must have capacity for it. */
     static void add(long history, MessageEvent event, long now, int deliveryNumber) {
         int events = events(history);
         long first = history + HEADER_BYTES;
@@ -116,7 +116,7 @@ final class History {
         Memory.putShort(history + 2, (short) 0);
     }
 
-    /** Replaces the error. The section must have room for it. */
+    /** Replaces the error. The section must have capacity for it. */
     static void putError(long history, long error, int length) {
         Memory.putShort(history + 2, (short) length);
         Memory.copy(error, error(history), length);

@@ -112,9 +112,9 @@ final class Publisher {
     }
 
     /**
-     * Why the queue has no room for all messages; null if it has. A queue that drops its oldest messages always has
-     * room, unless the new ones do not fit beside the LEASED ones. Duplicates within the same operation are counted as
-     * if they were none.
+     * Why the queue has no capacity for all messages; null if it has. A queue that drops its oldest messages always has
+     * capacity, unless the new ones do not fit beside the LEASED ones. Duplicates within the same operation are counted
+     * as if they were none.
      */
     private @Nullable ErrorCode refuse(Queue queue, long operation, long now) {
         long depthMax = queue.setting(QueueSetting.MAX_DEPTH);

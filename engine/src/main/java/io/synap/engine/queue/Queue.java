@@ -39,7 +39,7 @@ public final class Queue extends ImageUnit implements Named {
      */
     long deliveryCounter;
 
-    /** How many messages were ever given back to be received after others. */
+    /** How many messages were ever requeued to be received after others. */
     long putBehind;
 
     final Redrives redrives = new Redrives();

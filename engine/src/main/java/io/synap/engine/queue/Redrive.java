@@ -184,7 +184,7 @@ final class Redrive {
         }
     }
 
-    /** There is no room for the last dead letter, so it is tried again later. */
+    /** There is no capacity for the last dead letter, so it is tried again later. */
     void postpone(long letter, long now) {
         position = letter;
         nextMicros = (now + RETRY_MILLIS) * 1000;

@@ -2,7 +2,7 @@ package io.synap.engine.queue;
 
 import io.synap.protocol.operation.QueueCodec;
 
-/** Processes what is due in a queue. Stateless. */
+/** Processes the due timers of a queue. Stateless. */
 final class Timekeeper {
     private Timekeeper() {}
 

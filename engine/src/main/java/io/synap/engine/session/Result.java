@@ -3,7 +3,7 @@ package io.synap.engine.session;
 import io.synap.protocol.memory.Memory;
 
 /**
- * The remembered result of one operation. Stateless flyweight over the result's address, which is valid under the
+ * The cached result of one operation. Stateless flyweight over the result's address, which is valid under the
  * shard's lock and until the shard's next change.
  *
  * <pre>

@@ -8,7 +8,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.Memory;
 import org.jspecify.annotations.Nullable;
 
-/** Answers repeated operations with remembered results, see {@link Result}. Confined to its shard's lock. */
+/** Answers retried operations with cached results, see {@link Result}. Confined to its shard's lock. */
 final class ResultReader {
     private final BareEvent event = new BareEvent();
     private long at;

@@ -54,7 +54,7 @@ final class ResultWriter {
         return Result.HEAD_BYTES + length;
     }
 
-    /** Marks the result as forgotten, because there is no room for it. */
+    /** Marks the result as forgotten, because there is no capacity for it. */
     void forget() {
         length = 0;
         returned = Result.FORGOTTEN;

@@ -11,7 +11,7 @@ import io.synap.protocol.operation.SessionId;
 import io.synap.protocol.operation.SessionLimits;
 import org.jspecify.annotations.Nullable;
 
-/** What a shard remembers of one session. Confined to its shard's lock. */
+/** A shard's cached results of one session. Confined to its shard's lock. */
 final class Session extends ImageUnit {
     /** The logical size of a session without its results. */
     private static final int OVERHEAD_BYTES = 400;
@@ -76,7 +76,7 @@ final class Session extends ImageUnit {
         return number > highest || (number == highest && part > highestPart);
     }
 
-    /** The remembered result of an operation; 0 if there is none. */
+    /** The cached result of an operation; 0 if there is none. */
     long find(long number, int part) {
         return results.find(result -> Result.number(result) == number && Result.part(result) == part);
     }

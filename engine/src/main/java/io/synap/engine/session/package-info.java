@@ -1,5 +1,5 @@
 /**
- * Remembers the results of clients' requests, so that a repeated request gets the same answer and is not executed
+ * Caches the results of clients' requests, so that a retry is idempotent: it gets the same response and is not executed
  * twice.
  */
 @NullMarked

@@ -203,8 +203,8 @@ final class Chunk extends ImageUnit {
     }
 
     /**
-     * Makes room for an event of this length and returns its address. The caller writes its length, flags, fields and
-     * id, then calls {@link #added}.
+     * Reserves space for an event of this length and returns its address. The caller writes its length, flags, fields
+     * and id, then calls {@link #added}.
      */
     long reserve(Slab slab, int length, long offset, long millis) {
         int needed = used + length + (end + 1) * SLOT_BYTES;

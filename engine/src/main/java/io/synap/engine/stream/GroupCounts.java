@@ -34,7 +34,7 @@ public final class GroupCounts {
         return acked;
     }
 
-    /** Events given back by a consumer. */
+    /** Events nacked by a consumer. */
     public long nacked() {
         return nacked;
     }

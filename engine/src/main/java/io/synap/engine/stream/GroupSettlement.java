@@ -82,7 +82,7 @@ final class GroupSettlement {
         }
     }
 
-    /** A consumer gives back an event that it had not started to process, see {@link DeliveryEnd#RETURNED}. */
+    /** A consumer releases an event that it had not started to process, see {@link DeliveryEnd#RETURNED}. */
     static void returned(Group group, long block) {
         group.ledger.release(block);
         Pending.setDeliveries(block, Math.max(0, Pending.deliveries(block) - 1));

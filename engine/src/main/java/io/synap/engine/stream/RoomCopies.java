@@ -45,7 +45,7 @@ public final class RoomCopies {
         return bytes;
     }
 
-    /** Passes on the operations that create a copy with this name, in their order. Each is valid during its call. */
+    /** Emits the operations that create a copy with this name, in their order. Each is valid during its call. */
     public static void write(Room room, Bytes name, OperationWriter out, LongConsumer sink) {
         try (ImageItems items = new ImageItems(BUFFER_BYTES)) {
             Runnable endPart = () -> sink.accept(operation(out.begin(OperationType.ROOM_LOAD_PART, name), items));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Queues that drop old messages to make room for new ones. */
+/** Queues that drop old messages to free space for new ones. */
 final class QueueOverflowTest {
     private final QueueStore store = new QueueStore();
 

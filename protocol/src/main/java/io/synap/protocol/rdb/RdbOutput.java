@@ -12,7 +12,7 @@ final class RdbOutput extends ByteArrayOutputStream {
     private static final Pattern INTEGER = Pattern.compile("0|-?[1-9][0-9]{0,9}");
     private static final int INTEGER_CHARS_MAX = 11;
 
-    /** The room for the end of a payload, so that the buffer of a large string is not doubled for it. */
+    /** The space for the end of a payload, so that the buffer of a large string is not doubled for it. */
     private static final int SPARE_BYTES = 64;
 
     void littleEndian(long number, int bytes) {

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Reads one value in any of its encodings, and passes on its items. Confined to its owner. */
+/** Reads one value in any of its encodings, and emits its items. Confined to its owner. */
 final class ValueReader {
 
     private static final String MODULE_LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Types the commands of a page, and compares what is printed. Immutable.
+ * Runs the commands of a page, and compares their output. Immutable.
  *
  * @param ports the ports that pages name, and those that the test uses instead
  */
