@@ -1,57 +1,57 @@
 package io.synap.analysis;
 
-import io.synap.analysis.ai.Ai;
-import io.synap.analysis.alert.Alerts;
-import io.synap.analysis.alert.ServerFigures;
+import io.synap.analysis.ai.AiGateway;
+import io.synap.analysis.alert.AlertService;
+import io.synap.analysis.alert.ServerMetricSource;
 import io.synap.analysis.anomaly.AnomalyCommands;
-import io.synap.analysis.anomaly.Calculations;
-import io.synap.analysis.assistant.Assistant;
-import io.synap.analysis.benchmark.Benchmarks;
-import io.synap.analysis.classify.ClassCommands;
-import io.synap.analysis.command.Handler;
+import io.synap.analysis.anomaly.FullScanRunner;
+import io.synap.analysis.assistant.AssistantCommands;
+import io.synap.analysis.benchmark.BuiltInBenchmarkCommands;
+import io.synap.analysis.classify.ClassificationCommands;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.Reports;
-import io.synap.analysis.context.ContextCommands;
+import io.synap.analysis.command.CompletionNotifier;
+import io.synap.analysis.context.PromptContextCommands;
 import io.synap.analysis.correlation.CorrelationCommands;
 import io.synap.analysis.duration.BottleneckCommands;
 import io.synap.analysis.export.ExportCommands;
-import io.synap.analysis.export.Exports;
-import io.synap.analysis.geo.Geography;
+import io.synap.analysis.export.ReportExporter;
+import io.synap.analysis.geo.GeoLocator;
 import io.synap.analysis.index.LogIndex;
-import io.synap.analysis.job.Jobs;
-import io.synap.analysis.knowledge.Knowledge;
+import io.synap.analysis.job.JobService;
+import io.synap.analysis.knowledge.KnowledgeSuggester;
 import io.synap.analysis.knowledge.KnowledgeCommands;
 import io.synap.analysis.loki.LokiApi;
-import io.synap.analysis.meaning.MeaningCommands;
-import io.synap.analysis.meaning.PatternSearch;
-import io.synap.analysis.notification.Outside;
+import io.synap.analysis.meaning.SemanticSearchCommands;
+import io.synap.analysis.meaning.SemanticPatternSearch;
+import io.synap.analysis.notification.OutboundTransport;
 import io.synap.analysis.patterncommand.PatternCommands;
 import io.synap.analysis.project.ProjectCommands;
-import io.synap.analysis.records.RecordCommands;
-import io.synap.analysis.replay.ReplayCommands;
-import io.synap.analysis.replay.Snapshots;
+import io.synap.analysis.records.LogRecordCommands;
+import io.synap.analysis.replay.RequestReplayCommands;
+import io.synap.analysis.replay.RequestSnapshotStore;
 import io.synap.analysis.report.AnalysisCommands;
-import io.synap.analysis.request.RequestCommands;
+import io.synap.analysis.request.RequestRecordCommands;
 import io.synap.analysis.search.SavedSearches;
 import io.synap.analysis.search.SearchCommands;
-import io.synap.analysis.share.Passwords;
-import io.synap.analysis.share.ShareCommands;
-import io.synap.analysis.shipper.RequestShippers;
-import io.synap.analysis.shipper.Shippers;
-import io.synap.analysis.source.Network;
-import io.synap.analysis.source.SourceCommands;
-import io.synap.analysis.source.Sources;
-import io.synap.analysis.store.Capacity;
-import io.synap.analysis.store.Catalogue;
-import io.synap.analysis.store.LogCounters;
-import io.synap.analysis.store.LogSettings;
-import io.synap.analysis.store.LogStore;
-import io.synap.analysis.ticket.Tickets;
-import io.synap.analysis.trace.Traces;
-import io.synap.analysis.upload.FileCommands;
-import io.synap.analysis.window.MetricCommands;
-import io.synap.analysis.window.Windows;
-import io.synap.analysis.worker.Worker;
+import io.synap.analysis.share.SharePasswordHasher;
+import io.synap.analysis.share.ShareLinkCommands;
+import io.synap.analysis.shipper.RequestIngestCommands;
+import io.synap.analysis.shipper.LogLineIngestCommands;
+import io.synap.analysis.source.LogSourceNetwork;
+import io.synap.analysis.source.LogSourceCommands;
+import io.synap.analysis.source.LogSourceSupervisor;
+import io.synap.analysis.store.StorageBudget;
+import io.synap.analysis.store.MetadataStore;
+import io.synap.analysis.store.LogAnalysisCounters;
+import io.synap.analysis.store.LogAnalysisSettings;
+import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.ticket.LogTicketCommands;
+import io.synap.analysis.trace.TraceCommands;
+import io.synap.analysis.upload.FileUploadCommands;
+import io.synap.analysis.window.RequestMetricCommands;
+import io.synap.analysis.window.RequestRollupWorker;
+import io.synap.analysis.worker.LogMiningWorker;
 import io.synap.client.SynapClient;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -63,84 +63,84 @@ import org.jspecify.annotations.Nullable;
 
 /** Log analysis in a server: its commands, and on a primary the sources and the worker. Thread-safe. */
 public final class LogAnalysis implements AutoCloseable {
-    private final LogStore store;
+    private final LogProjectStore store;
     private final LogIndex index;
-    private final Sources sources;
+    private final LogSourceSupervisor sources;
     private final AnalysisCommands analyses;
-    private final Alerts alerts;
-    private final Windows windows;
-    private final Ai ai;
-    private final Geography geography;
-    private final PatternSearch meaning;
-    private final Knowledge knowledge;
-    private final Jobs jobs;
-    private final Snapshots snapshots;
-    private final Benchmarks benchmarks;
-    private final Map<LogCommand, Handler> handlers = new HashMap<>();
-    private volatile @Nullable Worker worker;
+    private final AlertService alerts;
+    private final RequestRollupWorker windows;
+    private final AiGateway ai;
+    private final GeoLocator geoLocator;
+    private final SemanticPatternSearch meaning;
+    private final KnowledgeSuggester knowledge;
+    private final JobService jobs;
+    private final RequestSnapshotStore snapshots;
+    private final BuiltInBenchmarkCommands benchmarks;
+    private final Map<LogCommand, LogCommandHandler> handlers = new HashMap<>();
+    private volatile @Nullable LogMiningWorker worker;
 
     /** Starts nothing. */
     public LogAnalysis(
             SynapClient client,
-            LogSettings settings,
-            Capacity capacity,
-            Network network,
-            Outside outside,
-            Reports reports,
-            Passwords passwords,
-            ServerFigures figures,
-            LogCounters counters,
+            LogAnalysisSettings settings,
+            StorageBudget capacity,
+            LogSourceNetwork network,
+            OutboundTransport outboundTransport,
+            CompletionNotifier reports,
+            SharePasswordHasher passwords,
+            ServerMetricSource figures,
+            LogAnalysisCounters counters,
             Clock clock) {
-        store = new LogStore(client, new Catalogue(client), settings, capacity, counters, clock);
+        store = new LogProjectStore(client, new MetadataStore(client), settings, capacity, counters, clock);
         index = new LogIndex(store);
-        sources = new Sources(store, network);
-        snapshots = new Snapshots(store);
-        handlers.putAll(new ReplayCommands(store, snapshots, outside).handlers());
-        meaning = new PatternSearch(store);
-        handlers.putAll(new MeaningCommands(meaning).handlers());
-        knowledge = new Knowledge(store, meaning::encoder);
+        sources = new LogSourceSupervisor(store, network);
+        snapshots = new RequestSnapshotStore(store);
+        handlers.putAll(new RequestReplayCommands(store, snapshots, outboundTransport).handlers());
+        meaning = new SemanticPatternSearch(store);
+        handlers.putAll(new SemanticSearchCommands(meaning).handlers());
+        knowledge = new KnowledgeSuggester(store, meaning::encoder);
         handlers.putAll(new KnowledgeCommands(store, knowledge).handlers());
-        alerts = new Alerts(store, index, outside, figures);
+        alerts = new AlertService(store, index, outboundTransport, figures);
         handlers.putAll(alerts.handlers());
-        windows = new Windows(store);
-        handlers.putAll(new MetricCommands(store).handlers());
-        ai = new Ai(store, outside);
+        windows = new RequestRollupWorker(store);
+        handlers.putAll(new RequestMetricCommands(store).handlers());
+        ai = new AiGateway(store, outboundTransport);
         handlers.putAll(ai.handlers());
-        handlers.putAll(new SourceCommands(store, sources).handlers());
-        FileCommands files = new FileCommands(store, () -> worker != null);
+        handlers.putAll(new LogSourceCommands(store, sources).handlers());
+        FileUploadCommands files = new FileUploadCommands(store, () -> worker != null);
         handlers.putAll(files.handlers());
         handlers.putAll(new PatternCommands(store).handlers());
-        handlers.putAll(new ClassCommands(store).handlers());
-        Calculations calculations = new Calculations(store);
+        handlers.putAll(new ClassificationCommands(store).handlers());
+        FullScanRunner calculations = new FullScanRunner(store);
         handlers.putAll(new AnomalyCommands(store, calculations).handlers());
         handlers.putAll(new CorrelationCommands(store, calculations).handlers());
-        handlers.putAll(new RecordCommands(store).handlers());
+        handlers.putAll(new LogRecordCommands(store).handlers());
         SearchCommands searches = new SearchCommands(store, index, meaning);
         handlers.putAll(searches.handlers());
         handlers.putAll(new SavedSearches(store, searches).handlers());
         handlers.putAll(new LokiApi(store, index).handlers());
         analyses = new AnalysisCommands(store, reports, calculations);
         handlers.putAll(analyses.handlers());
-        handlers.putAll(new ContextCommands(store).handlers());
-        handlers.putAll(new Tickets(store).handlers());
+        handlers.putAll(new PromptContextCommands(store).handlers());
+        handlers.putAll(new LogTicketCommands(store).handlers());
         handlers.putAll(new BottleneckCommands(store, calculations).handlers());
-        Exports exports = new Exports(store, knowledge);
+        ReportExporter exports = new ReportExporter(store, knowledge);
         handlers.putAll(new ExportCommands(store, exports).handlers());
-        ShareCommands shares = new ShareCommands(store, exports, passwords);
+        ShareLinkCommands shares = new ShareLinkCommands(store, exports, passwords);
         handlers.putAll(shares.handlers());
         ProjectCommands projects = new ProjectCommands(store, sources, files, alerts, knowledge, shares);
         handlers.putAll(projects.handlers());
-        jobs = new Jobs(store, outside, reports, new Jobs.Parts(windows::process, projects::removeIf));
+        jobs = new JobService(store, outboundTransport, reports, new JobService.Parts(windows::process, projects::removeIf));
         handlers.putAll(jobs.handlers());
-        handlers.putAll(new Traces(store, index, snapshots, jobs).handlers());
-        Shippers shippers = new Shippers(store);
+        handlers.putAll(new TraceCommands(store, index, snapshots, jobs).handlers());
+        LogLineIngestCommands shippers = new LogLineIngestCommands(store);
         handlers.putAll(shippers.handlers());
-        geography =
-                new Geography(settings.monitor().geoHeader(), settings.monitor().geoFile());
-        handlers.putAll(new RequestShippers(store, shippers, geography, snapshots).handlers());
-        handlers.putAll(new RequestCommands(store).handlers());
-        handlers.putAll(new Assistant(store, ai, meaning, knowledge).handlers());
-        benchmarks = new Benchmarks(store);
+        geoLocator =
+                new GeoLocator(settings.monitor().geoHeader(), settings.monitor().geoFile());
+        handlers.putAll(new RequestIngestCommands(store, shippers, geoLocator, snapshots).handlers());
+        handlers.putAll(new RequestRecordCommands(store).handlers());
+        handlers.putAll(new AssistantCommands(store, ai, meaning, knowledge).handlers());
+        benchmarks = new BuiltInBenchmarkCommands(store);
         handlers.putAll(benchmarks.handlers());
     }
 
@@ -148,39 +148,39 @@ public final class LogAnalysis implements AutoCloseable {
     public static List<LogCommand> commands() {
         List<LogCommand> all = new ArrayList<>();
         all.addAll(ProjectCommands.COMMANDS);
-        all.addAll(FileCommands.COMMANDS);
-        all.addAll(MeaningCommands.COMMANDS);
+        all.addAll(FileUploadCommands.COMMANDS);
+        all.addAll(SemanticSearchCommands.COMMANDS);
         all.addAll(PatternCommands.COMMANDS);
-        all.addAll(ClassCommands.COMMANDS);
+        all.addAll(ClassificationCommands.COMMANDS);
         all.addAll(KnowledgeCommands.COMMANDS);
-        all.addAll(RecordCommands.COMMANDS);
+        all.addAll(LogRecordCommands.COMMANDS);
         all.addAll(SearchCommands.COMMANDS);
         all.addAll(SavedSearches.COMMANDS);
         all.addAll(LokiApi.COMMANDS);
         all.addAll(AnalysisCommands.COMMANDS);
-        all.addAll(ContextCommands.COMMANDS);
-        all.addAll(Tickets.COMMANDS);
+        all.addAll(PromptContextCommands.COMMANDS);
+        all.addAll(LogTicketCommands.COMMANDS);
         all.addAll(BottleneckCommands.COMMANDS);
         all.addAll(ExportCommands.COMMANDS);
-        all.addAll(ShareCommands.COMMANDS);
+        all.addAll(ShareLinkCommands.COMMANDS);
         all.addAll(AnomalyCommands.COMMANDS);
         all.addAll(CorrelationCommands.COMMANDS);
-        all.addAll(Shippers.COMMANDS);
-        all.addAll(RequestShippers.COMMANDS);
-        all.addAll(RequestCommands.COMMANDS);
-        all.addAll(SourceCommands.COMMANDS);
-        all.addAll(Alerts.COMMANDS);
-        all.addAll(MetricCommands.COMMANDS);
-        all.addAll(Ai.COMMANDS);
-        all.addAll(Assistant.COMMANDS);
-        all.addAll(ReplayCommands.COMMANDS);
-        all.addAll(Jobs.COMMANDS);
-        all.addAll(Traces.COMMANDS);
-        all.addAll(Benchmarks.COMMANDS);
+        all.addAll(LogLineIngestCommands.COMMANDS);
+        all.addAll(RequestIngestCommands.COMMANDS);
+        all.addAll(RequestRecordCommands.COMMANDS);
+        all.addAll(LogSourceCommands.COMMANDS);
+        all.addAll(AlertService.COMMANDS);
+        all.addAll(RequestMetricCommands.COMMANDS);
+        all.addAll(AiGateway.COMMANDS);
+        all.addAll(AssistantCommands.COMMANDS);
+        all.addAll(RequestReplayCommands.COMMANDS);
+        all.addAll(JobService.COMMANDS);
+        all.addAll(TraceCommands.COMMANDS);
+        all.addAll(BuiltInBenchmarkCommands.COMMANDS);
         return all;
     }
 
-    public Handler handler(LogCommand command) {
+    public LogCommandHandler handler(LogCommand command) {
         return Objects.requireNonNull(handlers.get(command), command.name());
     }
 
@@ -188,31 +188,31 @@ public final class LogAnalysis implements AutoCloseable {
         return analyses;
     }
 
-    public Snapshots snapshots() {
+    public RequestSnapshotStore snapshots() {
         return snapshots;
     }
 
-    public Geography geography() {
-        return geography;
+    public GeoLocator geoLocator() {
+        return geoLocator;
     }
 
-    public Jobs jobs() {
+    public JobService jobs() {
         return jobs;
     }
 
-    public Ai ai() {
+    public AiGateway ai() {
         return ai;
     }
 
-    public Alerts alerts() {
+    public AlertService alerts() {
         return alerts;
     }
 
-    public Windows windows() {
+    public RequestRollupWorker windows() {
         return windows;
     }
 
-    public LogStore store() {
+    public LogProjectStore store() {
         return store;
     }
 
@@ -223,8 +223,8 @@ public final class LogAnalysis implements AutoCloseable {
     /** Starts the worker, the sources and the index, when this server may write. Further calls do nothing until {@link #stop}. */
     public synchronized void start() {
         if (worker == null) {
-            LogSettings settings = store.settings();
-            worker = new Worker(
+            LogAnalysisSettings settings = store.settings();
+            worker = new LogMiningWorker(
                     store.client(),
                     settings.workerThreads(),
                     settings.memoryBytesMax(),

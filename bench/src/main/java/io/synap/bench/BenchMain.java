@@ -1,8 +1,8 @@
 package io.synap.bench;
 
-import io.synap.bench.guard.CompareCommand;
-import io.synap.bench.guard.GuardCommand;
-import io.synap.bench.suite.Suites;
+import io.synap.bench.guard.CompareResultsCommand;
+import io.synap.bench.guard.RegressionGuardCommand;
+import io.synap.bench.suite.SuiteRegistry;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = "Benchmarks that compare Synap with other servers on this machine, and the regression guard.",
-        subcommands = {SoakCommand.class, GuardCommand.class, ReportCommand.class, CompareCommand.class})
+        subcommands = {SoakCommand.class, RegressionGuardCommand.class, ReportCommand.class, CompareResultsCommand.class})
 public final class BenchMain implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
@@ -37,7 +37,7 @@ public final class BenchMain implements Callable<Integer> {
     private final SuiteOptions options = new SuiteOptions();
 
     @Mixin
-    private final CommonOptions common = new CommonOptions();
+    private final BenchmarkOptions common = new BenchmarkOptions();
 
     /** picocli sets the fields. */
     @SuppressWarnings("NullAway.Init")
@@ -49,7 +49,7 @@ public final class BenchMain implements Callable<Integer> {
 
     static CommandLine commandLine() {
         CommandLine commands = new CommandLine(new BenchMain());
-        Suites.ALL.forEach(suite -> commands.addSubcommand(suite.name(), SuiteCommand.of(suite)));
+        SuiteRegistry.ALL.forEach(suite -> commands.addSubcommand(suite.name(), SuiteCommand.of(suite)));
         // The value of --suite can be the name of a subcommand.
         commands.setAllowSubcommandsAsOptionParameters(true);
         // The whole help would hide the message.
@@ -76,14 +76,14 @@ public final class BenchMain implements Callable<Integer> {
         return options.measure(suites.stream().flatMap(this::suites).distinct().toList(), common);
     }
 
-    private Stream<Suites.Entry> suites(String name) {
+    private Stream<SuiteRegistry.Entry> suites(String name) {
         if (name.equals("all")) {
-            return Suites.ALL.stream();
+            return SuiteRegistry.ALL.stream();
         }
-        return Stream.of(Suites.named(name)
+        return Stream.of(SuiteRegistry.named(name)
                 .orElseThrow(() -> new ParameterException(
                         spec.commandLine(),
                         "unknown suite " + name + "; the suites are "
-                                + Suites.ALL.stream().map(Suites.Entry::name).toList() + ", or all")));
+                                + SuiteRegistry.ALL.stream().map(SuiteRegistry.Entry::name).toList() + ", or all")));
     }
 }

@@ -1,6 +1,6 @@
 package io.synap.bench;
 
-import io.synap.bench.report.Report;
+import io.synap.bench.report.BenchmarkReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ final class ReportCommand implements Callable<Integer> {
     private List<Path> stored;
 
     @Mixin
-    private final OutputOptions outputs = new OutputOptions();
+    private final ResultFileOptions outputs = new ResultFileOptions();
 
     /** picocli sets the fields before it calls {@link #call}. */
     @SuppressWarnings("NullAway.Init")
@@ -38,7 +38,7 @@ final class ReportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Report report = new Report();
+        BenchmarkReport report = new BenchmarkReport();
         try {
             for (Path path : stored) {
                 if (!Files.exists(path)) {

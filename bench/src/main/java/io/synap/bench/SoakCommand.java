@@ -1,10 +1,10 @@
 package io.synap.bench;
 
-import io.synap.bench.report.Suite;
-import io.synap.bench.server.SynapSource;
-import io.synap.bench.soak.Plan;
-import io.synap.bench.soak.Soak;
-import io.synap.bench.system.Children;
+import io.synap.bench.report.BenchmarkSuite;
+import io.synap.bench.server.SynapLauncher;
+import io.synap.bench.soak.SoakPlan;
+import io.synap.bench.soak.SoakRunner;
+import io.synap.bench.system.ChildProcessRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -67,7 +67,7 @@ final class SoakCommand implements Callable<Integer> {
     @Option(
             names = "--for",
             paramLabel = "TIME",
-            converter = Time.class,
+            converter = DurationConverter.class,
             description = "How long the load runs, such as 90s, 10m or 1h (default: 10m, quick: 30s).")
     private @Nullable Duration length;
 
@@ -83,7 +83,7 @@ final class SoakCommand implements Callable<Integer> {
     @Option(
             names = "--kill-every",
             paramLabel = "TIME",
-            converter = Time.class,
+            converter = DurationConverter.class,
             description = "Kill a server this often during the whole run, or never with 0s. By default up to four"
                     + " kills are in the last quarter.")
     private @Nullable Duration killEvery;
@@ -91,7 +91,7 @@ final class SoakCommand implements Callable<Integer> {
     @Option(
             names = "--warm-up",
             paramLabel = "TIME",
-            converter = Time.class,
+            converter = DurationConverter.class,
             description = "How long a process may grow before it is judged (default: a quarter of the run, from 1m to"
                     + " 10m).")
     private @Nullable Duration warmUp;
@@ -100,14 +100,14 @@ final class SoakCommand implements Callable<Integer> {
     private long seed = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
 
     @Mixin
-    private final CommonOptions common = new CommonOptions();
+    private final BenchmarkOptions common = new BenchmarkOptions();
 
     /** picocli sets the fields. */
     @SuppressWarnings("NullAway.Init")
     SoakCommand() {}
 
     /** Reads a time with its unit. */
-    static final class Time implements ITypeConverter<Duration> {
+    static final class DurationConverter implements ITypeConverter<Duration> {
         private static final Pattern FORM = Pattern.compile("(\\d{1,5})([smh])");
         private static final Map<String, Long> SECONDS = Map.of("s", 1L, "m", 60L, "h", 3600L);
 
@@ -124,16 +124,16 @@ final class SoakCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Plan plan = plan();
+        SoakPlan plan = plan();
         CLIENT_LOG.setLevel(Level.SEVERE);
         say("soak: " + plan.describe());
-        try (Children children = common.children()) {
-            SynapSource source = (SynapSource) common.ours(children);
-            return common.publish(Suite.SOAK, Soak.run(plan, source, children, this::say), "no peers");
+        try (ChildProcessRegistry children = common.children()) {
+            SynapLauncher source = (SynapLauncher) common.ours(children);
+            return common.publish(BenchmarkSuite.SOAK, SoakRunner.run(plan, source, children, this::say), "no peers");
         }
     }
 
-    private Plan plan() {
+    private SoakPlan plan() {
         Duration time =
                 Objects.requireNonNullElse(length, common.quick() ? QUICK_LENGTH : night ? NIGHT_LENGTH : LENGTH);
         int servers = Objects.requireNonNullElse(nodes, night ? 3 : 1);
@@ -154,7 +154,7 @@ final class SoakCommand implements Callable<Integer> {
                 .reduce(FSYNC + "always", (_, later) -> later);
         boolean syncs = servers > 1 || fsync.equals(FSYNC + "always");
         require(syncs || !night, "--night on a single server needs " + FSYNC + "always");
-        return new Plan(
+        return new SoakPlan(
                 time,
                 Objects.requireNonNullElse(
                         warmUp,

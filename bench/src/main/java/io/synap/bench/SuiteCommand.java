@@ -1,6 +1,6 @@
 package io.synap.bench;
 
-import io.synap.bench.suite.Suites;
+import io.synap.bench.suite.SuiteRegistry;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -11,19 +11,19 @@ import picocli.CommandLine.Mixin;
 /** {@code bench kv} and its like: one suite of the registry. */
 @Command(mixinStandardHelpOptions = true, sortOptions = false)
 final class SuiteCommand implements Callable<Integer> {
-    private final Suites.Entry suite;
+    private final SuiteRegistry.Entry suite;
 
     @Mixin
     private final SuiteOptions options = new SuiteOptions();
 
     @Mixin
-    private final CommonOptions common = new CommonOptions();
+    private final BenchmarkOptions common = new BenchmarkOptions();
 
-    private SuiteCommand(Suites.Entry suite) {
+    private SuiteCommand(SuiteRegistry.Entry suite) {
         this.suite = suite;
     }
 
-    static CommandLine of(Suites.Entry suite) {
+    static CommandLine of(SuiteRegistry.Entry suite) {
         CommandLine command = new CommandLine(new SuiteCommand(suite));
         command.getCommandSpec()
                 .usageMessage()

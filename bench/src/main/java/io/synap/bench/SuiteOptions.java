@@ -1,14 +1,14 @@
 package io.synap.bench;
 
-import io.synap.bench.report.Suite;
-import io.synap.bench.server.AttachedSource;
-import io.synap.bench.server.Peers;
-import io.synap.bench.server.ServerSource;
-import io.synap.bench.suite.Lineup;
-import io.synap.bench.suite.Request;
-import io.synap.bench.suite.Runner;
-import io.synap.bench.suite.Suites;
-import io.synap.bench.system.Children;
+import io.synap.bench.report.BenchmarkSuite;
+import io.synap.bench.server.ExternalServerProvider;
+import io.synap.bench.server.ComparedServerSelection;
+import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.suite.SuiteServers;
+import io.synap.bench.suite.SuiteRunOptions;
+import io.synap.bench.suite.SuiteRunner;
+import io.synap.bench.suite.SuiteRegistry;
+import io.synap.bench.system.ChildProcessRegistry;
 import java.io.IOException;
 import java.util.Iterator;
 import java.util.List;
@@ -91,36 +91,36 @@ final class SuiteOptions {
     static final class PeerNames implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
-            return Peers.names().iterator();
+            return ComparedServerSelection.names().iterator();
         }
     }
 
     /** Measures the suites and writes the results; returns the exit code. */
-    int measure(List<Suites.Entry> suites, CommonOptions common) throws IOException, InterruptedException {
-        Request request = request(common);
-        Peers chosen = peers();
-        if (port != null && suites.stream().anyMatch(suite -> suite.suite() != Suite.KV)) {
+    int measure(List<SuiteRegistry.Entry> suites, BenchmarkOptions common) throws IOException, InterruptedException {
+        SuiteRunOptions request = request(common);
+        ComparedServerSelection chosen = peers();
+        if (port != null && suites.stream().anyMatch(suite -> suite.suite() != BenchmarkSuite.KV)) {
             throw refusal("--port works only with the suite kv");
         }
         boolean failed = false;
-        try (Children children = common.children()) {
-            Lineup.Ours ours = members -> members > 1 ? common.cluster(children, members) : ours(common, children);
-            Runner runner = new Runner(children, ours, request, common.progress());
+        try (ChildProcessRegistry children = common.children()) {
+            SuiteServers.Ours ours = members -> members > 1 ? common.cluster(children, members) : ours(common, children);
+            SuiteRunner runner = new SuiteRunner(children, ours, request, common.progress());
             for (var suite : rows(suites, children, ours).entrySet()) {
-                Runner.Outcome outcome = runner.run(suite.getKey(), suite.getValue(), chosen);
+                SuiteRunner.Outcome outcome = runner.run(suite.getKey(), suite.getValue(), chosen);
                 failed |= common.publish(suite.getKey().suite(), outcome.rows(), outcome.versions()) != 0;
             }
         }
         return failed ? 1 : 0;
     }
 
-    private Request request(CommonOptions common) {
+    private SuiteRunOptions request(BenchmarkOptions common) {
         requirePositive("--rounds", common.rounds());
         requirePositive("--seconds", seconds);
         requirePositive("--keys", keys);
         requirePositive("--clients", clients);
         requirePositive("--rate", rate);
-        return new Request(common.rounds(), common.quick(), keys, seconds, rate, clients);
+        return new SuiteRunOptions(common.rounds(), common.quick(), keys, seconds, rate, clients);
     }
 
     private void requirePositive(String option, @Nullable Number value) {
@@ -129,24 +129,24 @@ final class SuiteOptions {
         }
     }
 
-    private Peers peers() {
+    private ComparedServerSelection peers() {
         try {
-            return alone ? Peers.NONE : Peers.parse(peers);
+            return alone ? ComparedServerSelection.NONE : ComparedServerSelection.parse(peers);
         } catch (IllegalArgumentException e) {
             throw refusal("--peers: " + e.getMessage());
         }
     }
 
-    private ServerSource ours(CommonOptions common, Children children) {
+    private BenchServerProvider ours(BenchmarkOptions common, ChildProcessRegistry children) {
         return port != null
-                ? new AttachedSource(port, httpPort, pid == null ? OptionalLong.empty() : OptionalLong.of(pid))
+                ? new ExternalServerProvider(port, httpPort, pid == null ? OptionalLong.empty() : OptionalLong.of(pid))
                 : common.ours(children);
     }
 
     /** The subcommand of a suite has all its rows by default. */
-    private Map<Suites.Entry, List<String>> rows(List<Suites.Entry> suites, Children children, Lineup.Ours ours) {
+    private Map<SuiteRegistry.Entry, List<String>> rows(List<SuiteRegistry.Entry> suites, ChildProcessRegistry children, SuiteServers.Ours ours) {
         try {
-            return Suites.choose(suites, rows, spec.parent() != null, children, ours);
+            return SuiteRegistry.choose(suites, rows, spec.parent() != null, children, ours);
         } catch (IllegalArgumentException e) {
             throw refusal("--rows: " + e.getMessage());
         }

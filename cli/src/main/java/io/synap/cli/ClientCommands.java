@@ -1,14 +1,14 @@
 package io.synap.cli;
 
 import io.synap.cli.account.AccountCommands;
-import io.synap.cli.catalogue.AnyCommand;
+import io.synap.cli.catalogue.GenericCallCommand;
 import io.synap.cli.changes.ChangeCommands;
-import io.synap.cli.collection.RowCommands;
+import io.synap.cli.collection.CollectionCliCommands;
 import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.CommandNode;
 import io.synap.cli.command.ExitCodesCommand;
-import io.synap.cli.command.Failures;
-import io.synap.cli.command.Invocation;
+import io.synap.cli.command.CliErrorReporter;
+import io.synap.cli.command.CliInvocation;
 import io.synap.cli.completion.CompletionCommand;
 import io.synap.cli.group.GroupCommands;
 import io.synap.cli.job.JobCommands;
@@ -94,10 +94,10 @@ public final class ClientCommands {
             version.usageMessage().description("Print the version of this program.");
             line.addSubcommand("version", version);
         }
-        Failures failures = new Failures(context);
+        CliErrorReporter failures = new CliErrorReporter(context);
         IParameterExceptionHandler usage = (wrong, _) -> failures.report(wrong, wrong.getCommandLine());
         line.setParameterExceptionHandler(usage)
-                .setExecutionExceptionHandler((failure, command, parsed) -> command.getCommand() instanceof Invocation
+                .setExecutionExceptionHandler((failure, command, parsed) -> command.getCommand() instanceof CliInvocation
                         ? failures.report(failure, command)
                         : previous.handleExecutionException(failure, command, parsed))
                 .setExpandAtFiles(false)
@@ -123,7 +123,7 @@ public final class ClientCommands {
     private static Map<String, Supplier<CommandNode>> commands() {
         Map<String, Supplier<CommandNode>> all = new LinkedHashMap<>();
         all.put("kv", KvCommands::group);
-        RowCommands.addTo(all);
+        CollectionCliCommands.addTo(all);
         all.put("pubsub", PubSubCommands::group);
         all.put("queue", QueueCommands::group);
         all.put("stream", RoomCommands::group);
@@ -155,7 +155,7 @@ public final class ClientCommands {
         all.put("slowlog", RespCommands::slowLog);
         all.put("config", RespCommands::config);
         all.put("import", ImportCommand::group);
-        all.put("command", AnyCommand::command);
+        all.put("command", GenericCallCommand::command);
         all.put("completion", CompletionCommand::command);
         all.put("exit-codes", ExitCodesCommand::command);
         all.put("shell", () -> ShellCommand.command(ClientCommands::commandsOfShell));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.synap.cli.command.CommandContext;
-import io.synap.cli.command.Connections;
+import io.synap.cli.command.ClientConnectionCache;
 import io.synap.cli.command.TerminalInfo;
 import io.synap.cli.shell.ShellRoot;
 import java.io.ByteArrayOutputStream;
@@ -28,7 +28,7 @@ final class UsageTest {
 
     private int run(String... words) {
         CommandContext here = new CommandContext(
-                InputStream.nullInputStream(), out, err, TerminalInfo.NONE, Map.of(), new Connections());
+                InputStream.nullInputStream(), out, err, TerminalInfo.NONE, Map.of(), new ClientConnectionCache());
         CommandLine line = new CommandLine(new ShellRoot());
         ClientCommands.addTo(line, here);
         return line.execute(words);

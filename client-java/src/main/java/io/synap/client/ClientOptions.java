@@ -41,7 +41,7 @@ public final class ClientOptions {
      * @throws IllegalArgumentException if the address has another form
      */
     public ClientOptions endpoint(String address) {
-        endpoints.add(Endpoint.parse(address));
+        endpoints.add(EndpointParser.parse(address));
         return this;
     }
 
@@ -180,7 +180,7 @@ public final class ClientOptions {
     }
 
     List<URI> endpoints() {
-        return endpoints.isEmpty() ? List.of(Endpoint.parse("127.0.0.1:15500")) : List.copyOf(endpoints);
+        return endpoints.isEmpty() ? List.of(EndpointParser.parse("127.0.0.1:15500")) : List.copyOf(endpoints);
     }
 
     List<CallObserver> observers() {

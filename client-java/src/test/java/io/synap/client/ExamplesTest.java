@@ -32,7 +32,7 @@ final class ExamplesTest {
 
     @Test
     void examplesInCommentsCompile() throws IOException {
-        List<Example> examples = Example.inSources(SOURCES);
+        List<DocCodeExample> examples = DocCodeExample.inSources(SOURCES);
         assertThat(examples)
                 .as("the Javadoc of Kv has one at least")
                 .anyMatch(each -> each.place().startsWith("Kv.java"));
@@ -41,7 +41,7 @@ final class ExamplesTest {
 
     @Test
     void examplesInDocumentsCompile() throws IOException {
-        List<Example> examples = Example.inDocuments(DOCUMENTS, "client-java").stream()
+        List<DocCodeExample> examples = DocCodeExample.inDocuments(DOCUMENTS, "client-java").stream()
                 .filter(each -> !each.place().startsWith(EMBEDDED))
                 .toList();
         assertThat(examples).isNotEmpty();
@@ -58,14 +58,14 @@ final class ExamplesTest {
             ```
             """);
         assertThat(document).exists();
-        assertThat(wrongIn(Example.inDocuments(classes, "client-java")))
+        assertThat(wrongIn(DocCodeExample.inDocuments(classes, "client-java")))
                 .singleElement()
                 .asString()
                 .startsWith("client-java.md:3")
                 .contains("incompatible types");
     }
 
-    private List<String> wrongIn(List<Example> examples) throws IOException {
+    private List<String> wrongIn(List<DocCodeExample> examples) throws IOException {
         String imports =
                 packages().stream().map(each -> "import " + each + ".*;\n").collect(Collectors.joining());
         List<JavaFileObject> units = new ArrayList<>();
@@ -82,13 +82,13 @@ final class ExamplesTest {
                 .toList();
     }
 
-    private static String placeOf(Diagnostic<? extends JavaFileObject> wrong, List<Example> examples) {
+    private static String placeOf(Diagnostic<? extends JavaFileObject> wrong, List<DocCodeExample> examples) {
         String name = wrong.getSource().getName();
         int number = Integer.parseInt(name.replaceAll("\\D", ""));
         return examples.get(number).place();
     }
 
-    private static JavaFileObject unit(String name, String imports, Example example) {
+    private static JavaFileObject unit(String name, String imports, DocCodeExample example) {
         String source = String.join("\n", example.imports())
                 + "\n" + imports
                 + "class " + name + " {\n"

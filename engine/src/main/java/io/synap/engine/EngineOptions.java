@@ -3,7 +3,7 @@ package io.synap.engine;
 import io.synap.engine.kv.AccessTracking;
 
 /**
- * The options of an {@link Engine}.
+ * The options of an {@link StorageEngine}.
  *
  * @param hashSeed a number that attackers cannot guess; the state does not depend on it
  * @param valueBytesMax the longest value that an operation may create; replay accepts longer values that were accepted

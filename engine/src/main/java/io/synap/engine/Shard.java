@@ -1,23 +1,23 @@
 package io.synap.engine;
 
-import io.synap.engine.family.Family;
-import io.synap.engine.family.Outcome;
+import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
-import io.synap.engine.image.ImageUnits;
+import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.kv.KeySpace;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.PagePool;
-import io.synap.engine.queue.QueueSpace;
-import io.synap.engine.record.RecordSpace;
-import io.synap.engine.session.SessionSpace;
-import io.synap.engine.stream.StreamSpace;
-import io.synap.engine.topic.TopicSpace;
+import io.synap.engine.queue.ShardQueueStore;
+import io.synap.engine.record.ShardSystemRecordStore;
+import io.synap.engine.session.IdempotencySessionStore;
+import io.synap.engine.stream.ShardStreamStore;
+import io.synap.engine.topic.ShardTopicStore;
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.Numbering;
+import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.state.Placement;
-import io.synap.protocol.state.Sample;
+import io.synap.protocol.state.ShardPlacement;
+import io.synap.protocol.state.DigestSample;
 import io.synap.protocol.state.ShardImage;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -34,22 +34,22 @@ import org.jspecify.annotations.Nullable;
 public final class Shard extends ShardKeys {
     /** Is notified, under the shard's lock, when something can be read or received that could not be before. */
     public interface Readiness {
-        void ready(int shard, Family.Kind kind, byte[] name);
+        void ready(int shard, DataTypeStore.Kind kind, byte[] name);
     }
 
     private final ShardLock lock = new ShardLock();
     private final int index;
     private final int valueBytesMax;
-    private final ImageUnits units = new ImageUnits();
-    private final QueueSpace queues;
-    private final StreamSpace streams;
-    private final TopicSpace topics;
-    private final SessionSpace sessions;
-    private final RecordSpace records;
-    private final List<Family> families;
-    final Outcome replayed = new Outcome();
+    private final CopyOnWriteUnitRegistry units = new CopyOnWriteUnitRegistry();
+    private final ShardQueueStore queues;
+    private final ShardStreamStore streams;
+    private final ShardTopicStore topics;
+    private final IdempotencySessionStore sessions;
+    private final ShardSystemRecordStore records;
+    private final List<DataTypeStore> families;
+    final OperationOutcome replayed = new OperationOutcome();
     private final ShardRestore restore;
-    private final Moves moves;
+    private final ShardMigrationState moves;
 
     /** Counts the changes that open images cannot follow. */
     long replacements;
@@ -61,14 +61,14 @@ public final class Shard extends ShardKeys {
         super(index, options, pool);
         this.index = index;
         this.valueBytesMax = options.valueBytesMax();
-        Family.Parts parts = new Family.Parts(pool, options.hashSeed(), units, this::ready);
-        this.queues = new QueueSpace(parts);
-        this.streams = new StreamSpace(parts);
-        this.topics = new TopicSpace(parts);
-        this.sessions = new SessionSpace(parts);
-        this.records = new RecordSpace(parts);
+        DataTypeStore.Parts parts = new DataTypeStore.Parts(pool, options.hashSeed(), units, this::ready);
+        this.queues = new ShardQueueStore(parts);
+        this.streams = new ShardStreamStore(parts);
+        this.topics = new ShardTopicStore(parts);
+        this.sessions = new IdempotencySessionStore(parts);
+        this.records = new ShardSystemRecordStore(parts);
         this.families = List.of(queues, streams, topics, sessions, records);
-        this.moves = new Moves(this, pool, units);
+        this.moves = new ShardMigrationState(this, pool, units);
         this.restore = new ShardRestore(index, databases, this::family, moves);
     }
 
@@ -79,33 +79,33 @@ public final class Shard extends ShardKeys {
 
     /** The event-stream rooms. */
     @Override
-    public StreamSpace streams() {
+    public ShardStreamStore streams() {
         return streams;
     }
 
     /** The topics and exclusive groups. Confined to the lock, except its counts. */
-    public TopicSpace topics() {
+    public ShardTopicStore topics() {
         return topics;
     }
 
     /** The cached results of clients' requests. Confined to the lock, except its counts. */
-    public SessionSpace sessions() {
+    public IdempotencySessionStore sessions() {
         return sessions;
     }
 
     /** The data of the server itself. Confined to the lock, except its size. */
-    public RecordSpace records() {
+    public ShardSystemRecordStore records() {
         return records;
     }
 
     /** Where the shard is served. From any thread. */
-    public Placement placement() {
+    public ShardPlacement placement() {
         return moves.placement();
     }
 
     /** Whether clients use the shard on this node. From any thread. */
     public boolean isServed() {
-        return moves.placement().state() == Placement.State.SERVED;
+        return moves.placement().state() == ShardPlacement.State.SERVED;
     }
 
     /** The sequence of the last operation of a move; 0 if there was none. */
@@ -116,13 +116,13 @@ public final class Shard extends ShardKeys {
     /** Takes the lock, see {@link ShardLock}, and shows database 0. */
     public void lock() {
         lock.lock();
-        show(0);
+        selectDatabase(0);
     }
 
     /** As {@link #lock}, see {@link ShardLock#visit}. */
     public void visit() {
         lock.visit();
-        show(0);
+        selectDatabase(0);
     }
 
     public ShardLock locking() {
@@ -163,7 +163,7 @@ public final class Shard extends ShardKeys {
     public long growth(long operation, long operationTime) {
         long now = Math.max(operationTime, time);
         byte type = EncodedOperation.type(operation);
-        show(EncodedOperation.database(operation));
+        selectDatabase(EncodedOperation.database(operation));
         return OperationType.isOfKeys(type)
                 ? writer.growth(operation, now, valueBytesMax)
                 : family(type).growth(operation, now);
@@ -180,12 +180,12 @@ public final class Shard extends ShardKeys {
      * @throws io.synap.engine.memory.OutOfOffHeapMemoryError if the operating system provides no memory; the state is
      * undefined then, and the node must stop
      */
-    public void apply(long operation, long operationTime, Outcome outcome, ValueSink sink) {
+    public void apply(long operation, long operationTime, OperationOutcome outcome, ValueSink sink) {
         apply(operation, operationTime, valueBytesMax, outcome, sink);
     }
 
-    private void apply(long operation, long operationTime, int limit, Outcome outcome, ValueSink sink) {
-        show(EncodedOperation.database(operation));
+    private void apply(long operation, long operationTime, int limit, OperationOutcome outcome, ValueSink sink) {
+        selectDatabase(EncodedOperation.database(operation));
         if (OperationType.isOfMoves(EncodedOperation.type(operation))) {
             moves.execute(operation, operationTime, outcome);
             return;
@@ -203,7 +203,7 @@ public final class Shard extends ShardKeys {
     }
 
     /** The check for repeats is done here, in the order of the log, whichever thread appends to the log. */
-    private void executeOnce(long operation, long now, int limit, Outcome outcome, ValueSink sink) {
+    private void executeOnce(long operation, long now, int limit, OperationOutcome outcome, ValueSink sink) {
         outcome.clear();
         if (sessions.answers(operation, outcome, sink)) {
             return;
@@ -214,7 +214,7 @@ public final class Shard extends ShardKeys {
         }
     }
 
-    private void execute(long operation, long now, int limit, Outcome outcome, ValueSink sink) {
+    private void execute(long operation, long now, int limit, OperationOutcome outcome, ValueSink sink) {
         byte type = EncodedOperation.type(operation);
         if (OperationType.isOfKeys(type)) {
             writer.execute(operation, sequence + 1, now, limit, outcome, sink);
@@ -228,7 +228,7 @@ public final class Shard extends ShardKeys {
                 databases.swap(shown, (int) EncodedOperation.argument(operation));
                 streams.swap(operation);
                 use(shown);
-                ready(Family.Kind.DATABASES, new byte[0]);
+                ready(DataTypeStore.Kind.DATABASES, new byte[0]);
                 outcome.applied(0);
             } else {
                 family(type).execute(operation, sequence + 1, now, outcome, sink);
@@ -236,11 +236,11 @@ public final class Shard extends ShardKeys {
         }
     }
 
-    private void advance(long most, long now, Outcome outcome, ValueSink sink) {
+    private void advance(long most, long now, OperationOutcome outcome, ValueSink sink) {
         long done = writer.advance(most, sequence + 1, now, sink);
         // If the sink is full, keys may be left that are due. Nothing else may be removed before them.
         boolean complete = !sink.isFull();
-        for (Family family : families) {
+        for (DataTypeStore family : families) {
             if (complete && done < most && family.nextDeadline() <= now) {
                 done += family.advance(most - done, sequence + 1, now);
             }
@@ -255,13 +255,13 @@ public final class Shard extends ShardKeys {
      * Versions of keys, epochs of rooms and other numbers taken from the sequence skip together with the shard's
      * sequence.
      */
-    private void skip(Outcome outcome) {
-        families.forEach(Family::skip);
-        sequence += Numbering.SKIPPED - 1;
+    private void skip(OperationOutcome outcome) {
+        families.forEach(DataTypeStore::skip);
+        sequence += EpochSequenceNumbers.SKIPPED - 1;
         outcome.applied(0);
     }
 
-    private Family family(byte type) {
+    private DataTypeStore family(byte type) {
         if (OperationType.isOfQueues(type)) {
             return queues;
         }
@@ -281,12 +281,12 @@ public final class Shard extends ShardKeys {
     }
 
     /** The shard's queues. */
-    public QueueSpace queues() {
+    public ShardQueueStore queues() {
         return queues;
     }
 
     @Override
-    void ready(Family.Kind kind, byte[] name) {
+    void ready(DataTypeStore.Kind kind, byte[] name) {
         Readiness listener = readiness;
         if (listener != null) {
             listener.ready(index, kind, name);
@@ -296,7 +296,7 @@ public final class Shard extends ShardKeys {
     /** When something is due next; Long.MAX_VALUE if nothing is. */
     public long nextDeadline() {
         long next = databases.nextDeadline(databases.dueFirst());
-        for (Family family : families) {
+        for (DataTypeStore family : families) {
             next = Math.min(next, family.nextDeadline());
         }
         return next;
@@ -307,32 +307,32 @@ public final class Shard extends ShardKeys {
      * shards with the same state have the same digest, even with different hash seeds. For tests and checks.
      */
     public long digest() {
-        return digest(Sample.ALL);
+        return digest(DigestSample.ALL);
     }
 
     /** As {@link #digest()}, for a part of the state. */
-    public long digest(Sample sample) {
+    public long digest(DigestSample sample) {
         long digest = databases.digest(sample);
-        for (Family family : families) {
+        for (DataTypeStore family : families) {
             digest = KeyHash.mix(digest, family.digest(sample));
         }
         return moves.digest(digest, sample);
     }
 
     /** A part that is so small that nobody notices how long its digest takes. */
-    public Sample sample(long round) {
-        return Sample.of(keys.table.seed(), keyCount(), usedBytes(), round);
+    public DigestSample sample(long round) {
+        return DigestSample.of(keys.table.seed(), keyCount(), usedBytes(), round);
     }
 
     /**
      * Does a small part of the housekeeping: frees large values whose last reader is closed, and empties sparse pages,
      * which moves entries. Returns true if there is more to do.
      */
-    public boolean tidy() {
-        boolean more = databases.tidy();
-        more |= moves.tidy();
-        for (Family family : families) {
-            more |= family.tidy();
+    public boolean reclaimMemory() {
+        boolean more = databases.reclaimMemory();
+        more |= moves.reclaimMemory();
+        for (DataTypeStore family : families) {
+            more |= family.reclaimMemory();
         }
         return more;
     }
@@ -349,9 +349,9 @@ public final class Shard extends ShardKeys {
     void clear() {
         replacements++;
         databases.clear();
-        families.stream().filter(each -> each != records).forEach(Family::reset);
+        families.stream().filter(each -> each != records).forEach(DataTypeStore::reset);
         units.clear();
-        records.keep();
+        records.registerUnits();
     }
 
     void continueAt(long nextSequence, long nextTime) {
@@ -365,7 +365,7 @@ public final class Shard extends ShardKeys {
     }
 
     /** As {@link #apply}, for an operation that was applied by another copy of this shard. */
-    public void replay(long expectedSequence, long operationTime, long operation, Outcome outcome, ValueSink sink) {
+    public void replay(long expectedSequence, long operationTime, long operation, OperationOutcome outcome, ValueSink sink) {
         if (EncodedOperation.sequenceAfter(sequence, operation) != expectedSequence) {
             throw new IllegalStateException("shard " + index + " is at sequence " + sequence
                     + ", so the log's operation " + expectedSequence
@@ -380,7 +380,7 @@ public final class Shard extends ShardKeys {
     }
 
     ShardImage openImage(long savedBytesMax) {
-        return new Image(this, databases, units, savedBytesMax);
+        return new CopyOnWriteShardImage(this, databases, units, savedBytesMax);
     }
 
     /** @param moved whether the image is from another group, whose own data is left out */
@@ -389,7 +389,7 @@ public final class Shard extends ShardKeys {
     }
 
     void restoreEnd(long restoredSequence, long restoredTime) {
-        families.forEach(Family::restoreEnd);
+        families.forEach(DataTypeStore::restoreEnd);
         continueAt(restoredSequence, restoredTime);
     }
 }

@@ -1,53 +1,53 @@
 package io.synap.engine;
 
-import io.synap.engine.family.Family;
-import io.synap.engine.kv.AccessClock;
+import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.kv.LruLfuClock;
 import io.synap.engine.kv.AccessTracking;
-import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.EntryVisitor;
 import io.synap.engine.kv.EvictionPolicy;
-import io.synap.engine.kv.Items;
+import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.KeySpace;
-import io.synap.engine.kv.KeyTable;
-import io.synap.engine.kv.KeyWriter;
-import io.synap.engine.kv.Pages;
+import io.synap.engine.kv.KeyHashTable;
+import io.synap.engine.kv.KeyOperationExecutor;
+import io.synap.engine.kv.BTreePageAllocator;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValue;
 import io.synap.engine.memory.PagePool;
-import io.synap.engine.stream.StreamSpace;
+import io.synap.engine.stream.ShardStreamStore;
 
 /**
  * Reads a {@link Shard}'s keys in its selected database. Confined to the shard's lock, except the counts.
  *
- * <p>Entries are identified by their address; see {@link Entry} for how long it is valid.
+ * <p>Entries are identified by their address; see {@link KeyValueEntry} for how long it is valid.
  */
-public abstract sealed class ShardKeys implements Items.Owner permits Shard {
-    final Databases databases;
+public abstract sealed class ShardKeys implements CollectionCursor.Owner permits Shard {
+    final ShardDatabases databases;
     private final long hashSeed;
     long time;
 
     // The database that is shown.
     int shown;
     KeySpace keys;
-    KeyWriter writer;
+    KeyOperationExecutor writer;
 
     private boolean tracksAccess;
 
     ShardKeys(int index, EngineOptions options, PagePool pool) {
         this.hashSeed = options.hashSeed();
         this.tracksAccess = options.accessTracking() != AccessTracking.NONE;
-        AccessClock accessClock = new AccessClock(options.accessTracking(), index * 2L + 1);
-        this.databases = new Databases(pool, options.hashSeed(), accessClock, this::ready);
+        LruLfuClock accessClock = new LruLfuClock(options.accessTracking(), index * 2L + 1);
+        this.databases = new ShardDatabases(pool, options.hashSeed(), accessClock, this::ready);
         this.keys = databases.get(0).keys;
         this.writer = databases.get(0).writer;
     }
 
-    abstract void ready(Family.Kind kind, byte[] name);
+    abstract void ready(DataTypeStore.Kind kind, byte[] name);
 
-    abstract StreamSpace streams();
+    abstract ShardStreamStore streams();
 
     /** Selects the database for the holder of the lock. */
-    public void show(int database) {
+    public void selectDatabase(int database) {
         if (database != shown) {
             use(database);
         }
@@ -57,14 +57,14 @@ public abstract sealed class ShardKeys implements Items.Owner permits Shard {
         shown = database;
         keys = databases.get(database).keys;
         writer = databases.get(database).writer;
-        streams().show(database);
+        streams().selectDatabase(database);
     }
 
-    public int shownDatabase() {
+    public int selectedDatabase() {
         return shown;
     }
 
-    public Databases databases() {
+    public ShardDatabases databases() {
         return databases;
     }
 
@@ -102,10 +102,10 @@ public abstract sealed class ShardKeys implements Items.Owner permits Shard {
     public long find(long key, int keyLength, long atTime) {
         long entry = peek(key, keyLength, atTime);
         if (tracksAccess && entry != 0) {
-            int before = Entry.access(entry);
+            int before = KeyValueEntry.access(entry);
             int access = keys.accessClock.used(before, atTime);
             if (access != before) {
-                Entry.setAccess(entry, access);
+                KeyValueEntry.setAccess(entry, access);
             }
         }
         return entry;
@@ -113,20 +113,20 @@ public abstract sealed class ShardKeys implements Items.Owner permits Shard {
 
     /** The entry of a key, or 0 if it is absent or expired. Does not count as an access. */
     public long peek(long key, int keyLength, long atTime) {
-        KeyTable table = keys.table;
+        KeyHashTable table = keys.table;
         long slot = table.slotOf(table.hashOf(key, keyLength), key, keyLength);
         if (slot == 0) {
             return 0;
         }
         long entry = KeySpace.entryAt(slot);
-        return Entry.isExpired(entry, Math.max(atTime, time)) ? 0 : entry;
+        return KeyValueEntry.isExpired(entry, Math.max(atTime, time)) ? 0 : entry;
     }
 
     /** Whether the key exists but is expired and not removed yet. */
     public boolean isDue(long key, int keyLength, long atTime) {
-        KeyTable table = keys.table;
+        KeyHashTable table = keys.table;
         long slot = table.slotOf(table.hashOf(key, keyLength), key, keyLength);
-        return slot != 0 && Entry.isExpired(KeySpace.entryAt(slot), Math.max(atTime, time));
+        return slot != 0 && KeyValueEntry.isExpired(KeySpace.entryAt(slot), Math.max(atTime, time));
     }
 
     /** From any thread: all databases have the same seed. */
@@ -146,7 +146,7 @@ public abstract sealed class ShardKeys implements Items.Owner permits Shard {
      * @param spared an entry that must not be evicted; 0 for none
      */
     public long evictionCandidate(EvictionPolicy policy, long random, long spared, long atTime) {
-        show(databases.toEvictFrom(policy, random, spared, atTime));
+        selectDatabase(databases.toEvictFrom(policy, random, spared, atTime));
         return databases.get(shown).walk.evictionCandidate(policy, random, spared, atTime);
     }
 
@@ -161,15 +161,15 @@ public abstract sealed class ShardKeys implements Items.Owner permits Shard {
 
     /** The memory of the large collections. */
     @Override
-    public Pages pages() {
+    public BTreePageAllocator pages() {
         return keys.pages;
     }
 
     /** Keeps the value of a large entry readable after the lock is released. */
     public LargeValue retainLarge(long entry) {
-        if (!Entry.isLarge(entry)) {
+        if (!KeyValueEntry.isLarge(entry)) {
             throw new IllegalArgumentException("the entry's value is not large");
         }
-        return new LargeValue(keys.largeValues, Entry.pieces(entry));
+        return new LargeValue(keys.largeValues, KeyValueEntry.pieces(entry));
     }
 }

@@ -103,7 +103,7 @@ public final class ShardLock {
     /** The calling thread continues as the holder. */
     public void resume() {
         for (long round = 0; !STATE.compareAndSet(this, PAUSED, LONG); round++) {
-            rest(round);
+            backOff(round);
         }
         holder = Thread.currentThread().threadId();
     }
@@ -129,11 +129,11 @@ public final class ShardLock {
                 depth = VISITED;
                 return true;
             }
-            rest(round);
+            backOff(round);
         }
     }
 
-    private static void rest(long round) {
+    private static void backOff(long round) {
         if (round % SPINS == SPINS - 1) {
             LockSupport.parkNanos(PARK_NANOS_MIN << Math.min(round / SPINS, PARK_DOUBLINGS_MAX));
         } else {

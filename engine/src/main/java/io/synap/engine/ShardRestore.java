@@ -1,12 +1,12 @@
 package io.synap.engine;
 
-import io.synap.engine.family.Family;
-import io.synap.engine.kv.Content;
-import io.synap.engine.kv.Entry;
+import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.kv.ValuePatch;
+import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.KeySpace;
-import io.synap.protocol.Slots;
-import io.synap.protocol.memory.Memory;
-import io.synap.protocol.operation.CollectionWriter;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
@@ -16,18 +16,18 @@ final class ShardRestore {
     /** The family that restores items of a type. */
     @FunctionalInterface
     interface Families {
-        Family apply(byte type);
+        DataTypeStore apply(byte type);
     }
 
     private static final int VERSION_BYTES = 8;
 
     private final int index;
-    private final Databases databases;
+    private final ShardDatabases databases;
     private final Families families;
-    private final Moves moves;
-    private final Content restored = new Content();
+    private final ShardMigrationState moves;
+    private final ValuePatch restored = new ValuePatch();
 
-    ShardRestore(int index, Databases databases, Families families, Moves moves) {
+    ShardRestore(int index, ShardDatabases databases, Families families, ShardMigrationState moves) {
         this.moves = moves;
         this.index = index;
         this.databases = databases;
@@ -54,7 +54,7 @@ final class ShardRestore {
             byte type = EncodedOperation.type(operation);
             if (type == OperationType.SET || type == OperationType.PACKED_ITEM || type == OperationType.TREE_ITEM) {
                 check((flags & ~OperationFlags.HAS_DEADLINE) == 0, "an item is not a plain SET");
-                key(Memory.getLong(at), operation, time);
+                key(RawMemory.getLong(at), operation, time);
             } else if (OperationType.isOfMoves(type)) {
                 check(OperationType.isImageItem(type), "an item has the unknown type " + type);
                 if (!moved) {
@@ -72,7 +72,7 @@ final class ShardRestore {
         int keyLength = EncodedOperation.keyLength(operation);
         long deadline = EncodedOperation.deadline(operation);
         boolean expires = EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE);
-        check(Slots.shardOf(key, keyLength) == index, "a key belongs to another shard");
+        check(HashSlots.shardOf(key, keyLength) == index, "a key belongs to another shard");
         check(version > 0 && version >>> 48 == 0, "a version is out of range");
         check(!expires || deadline > 0, "a deadline is out of range");
         KeySpace keys = databases.get(EncodedOperation.database(operation)).keys;
@@ -80,9 +80,9 @@ final class ShardRestore {
         long slot = keys.table.slotOf(hash, key, keyLength);
         byte type = EncodedOperation.type(operation);
         if (type == OperationType.TREE_ITEM) {
-            boolean first = (CollectionWriter.options(operation) & CollectionWriter.REPLACE) != 0;
+            boolean first = (CollectionOperationWriter.options(operation) & CollectionOperationWriter.REPLACE) != 0;
             check(
-                    first ? slot == 0 : slot != 0 && Entry.version(KeySpace.entryAt(slot)) == version,
+                    first ? slot == 0 : slot != 0 && KeyValueEntry.version(KeySpace.entryAt(slot)) == version,
                     "the parts of a collection are not in order");
             keys.collections().restorePart(operation, hash, slot, version, time);
             return;
@@ -90,9 +90,9 @@ final class ShardRestore {
         check(slot == 0, "a key occurs twice");
         long value = EncodedOperation.value(operation);
         int length = EncodedOperation.valueLength(operation);
-        Content content = type == OperationType.SET
+        ValuePatch content = type == OperationType.SET
                 ? restored.replacing(value, length)
-                : restored.collection(Memory.getUnsignedByte(value + length - 1), value, length - 1, false);
+                : restored.collection(RawMemory.getUnsignedByte(value + length - 1), value, length - 1, false);
         var _ = keys.store(hash, 0, key, keyLength, version, deadline, content, time);
     }
 
@@ -102,7 +102,7 @@ final class ShardRestore {
         // A session is stored in every shard where it executed something.
         check(
                 type == OperationType.SESSION_ITEM
-                        || Slots.shardOf(EncodedOperation.key(item), EncodedOperation.keyLength(item)) == index,
+                        || HashSlots.shardOf(EncodedOperation.key(item), EncodedOperation.keyLength(item)) == index,
                 "a name belongs to another shard");
         families.apply(type).restore(item, length);
     }

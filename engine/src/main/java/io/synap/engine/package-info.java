@@ -1,9 +1,9 @@
 /**
- * The data: the deterministic state of 64 shards, outside the heap. Start with {@link io.synap.engine.Engine};
+ * The data: the deterministic state of 64 shards, outside the heap. Start with {@link io.synap.engine.StorageEngine};
  * {@link io.synap.engine.Shard} is the unit of order and locking. Time and random numbers are parameters.
  *
  * <p>A shard contains keys, see {@link io.synap.engine.kv}, and families, which implement
- * {@link io.synap.engine.family.Family}. {@code CopyOnWriteShardImage} reads a shard while it changes.
+ * {@link io.synap.engine.family.DataTypeStore}. {@code CopyOnWriteShardImage} reads a shard while it changes.
  */
 @NullMarked
 package io.synap.engine;

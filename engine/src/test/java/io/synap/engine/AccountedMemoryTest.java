@@ -2,18 +2,18 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.family.Outcome;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.GroupOperation;
-import io.synap.protocol.operation.InSession;
+import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.IdempotentOperation;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.SessionId;
-import io.synap.protocol.operation.SessionStamp;
+import io.synap.protocol.operation.SessionRequestId;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Field;
@@ -38,9 +38,9 @@ final class AccountedMemoryTest {
     private static final Bytes ROOM = Bytes.utf8("room");
     private static final Bytes GROUP = Bytes.utf8("group");
 
-    private final Engine engine = new Engine(new EngineOptions(42, AccessTracking.LRU, 1 << 20));
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.LRU, 1 << 20));
     private final Shard shard = engine.shard(0);
-    private final Outcome outcome = new Outcome();
+    private final OperationOutcome outcome = new OperationOutcome();
     private final Arena arena = Arena.ofConfined();
     private final long scratch = arena.allocate(1 << 20).address();
 
@@ -57,7 +57,7 @@ final class AccountedMemoryTest {
     }
 
     private void assertAccounted() {
-        while (engine.tidy()) {
+        while (engine.reclaimMemory()) {
             // Continue until everything is freed.
         }
         assertThat(engine.reservedBytes())
@@ -118,8 +118,8 @@ final class AccountedMemoryTest {
     void sessionsWithSomeResultsThatAreNotAnswered() {
         for (int i = 1; i <= 9_000; i++) {
             for (int number = 1; number <= 60; number++) {
-                SessionStamp stamp = new SessionStamp(new SessionId(i, 0), number, 1, 0);
-                apply(new InSession(new KvOperation.Increment(QUEUE, 1), stamp));
+                SessionRequestId stamp = new SessionRequestId(new SessionId(i, 0), number, 1, 0);
+                apply(new IdempotentOperation(new KvOperation.Increment(QUEUE, 1), stamp));
             }
         }
         assertAccounted();
@@ -141,23 +141,23 @@ final class AccountedMemoryTest {
     @Test
     void pendingEventsOfWhichFewFollowEachOther() {
         append(BATCH);
-        apply(new GroupOperation.Create(
+        apply(new SharedGroupOperation.Create(
                 ROOM,
                 GROUP,
-                new GroupOperation.Config(60_000, 3, 0, 0, false, 100, 1_000_000),
-                new GroupOperation.Start.First(),
+                new SharedGroupOperation.Config(60_000, 3, 0, 0, false, 100, 1_000_000),
+                new SharedGroupOperation.Start.First(),
                 -1,
                 false,
                 10));
         for (int i = 0; i < 1_000_000; i += BATCH) {
-            apply(new GroupOperation.Read(ROOM, GROUP, Bytes.utf8("c"), BATCH, 1 << 30, false, 0, 10));
-            List<GroupOperation.Target> done = new ArrayList<>();
+            apply(new SharedGroupOperation.Read(ROOM, GROUP, Bytes.utf8("c"), BATCH, 1 << 30, false, 0, 10));
+            List<SharedGroupOperation.Target> done = new ArrayList<>();
             for (int offset = i; offset < i + BATCH; offset++) {
                 if (offset % 16 != 0) {
-                    done.add(new GroupOperation.Target.Delivery(offset, offset + 1));
+                    done.add(new SharedGroupOperation.Target.Delivery(offset, offset + 1));
                 }
             }
-            apply(new GroupOperation.Ack(ROOM, GROUP, done));
+            apply(new SharedGroupOperation.Ack(ROOM, GROUP, done));
             apply(new StreamOperation.TrimRoom(ROOM, new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
             append(BATCH);
         }
@@ -169,17 +169,17 @@ final class AccountedMemoryTest {
         append(BATCH);
         for (int i = 0; i < 10_000; i++) {
             Bytes group = Bytes.utf8("group " + i);
-            apply(new GroupOperation.Create(
+            apply(new SharedGroupOperation.Create(
                     ROOM,
                     group,
-                    new GroupOperation.Config(60_000, 3, 0, 0, false, 100, 1_000_000),
-                    new GroupOperation.Start.First(),
+                    new SharedGroupOperation.Config(60_000, 3, 0, 0, false, 100, 1_000_000),
+                    new SharedGroupOperation.Start.First(),
                     -1,
                     false,
                     10_000));
-            apply(new GroupOperation.Read(ROOM, group, Bytes.utf8("c"), 10, 1 << 30, false, 0, 10));
+            apply(new SharedGroupOperation.Read(ROOM, group, Bytes.utf8("c"), 10, 1 << 30, false, 0, 10));
         }
-        while (engine.tidy()) {
+        while (engine.reclaimMemory()) {
             // Continue until everything is freed.
         }
         // The rest is on the heap.

@@ -1,25 +1,25 @@
 package io.synap.engine;
 
-import static io.synap.engine.ModelCollection.bytes;
+import static io.synap.engine.CollectionReferenceModel.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.ModelCollection.Row;
-import io.synap.engine.family.Outcome;
+import io.synap.engine.CollectionReferenceModel.Row;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.kv.AccessTracking;
-import io.synap.engine.kv.Entry;
-import io.synap.engine.kv.Items;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.CollectionOperation;
 import io.synap.protocol.operation.CollectionVerb;
-import io.synap.protocol.operation.CollectionWriter;
+import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.SystemOperation;
 import io.synap.protocol.operation.ValueType;
-import io.synap.protocol.state.Sample;
+import io.synap.protocol.state.DigestSample;
 import io.synap.protocol.state.ShardImage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -38,26 +38,26 @@ import org.junit.jupiter.api.Test;
 
 /** Collections behave like Java's, and are the same after a replay and in images that are taken while they change. */
 class CollectionModelTest {
-    private static final Sample PART = new Sample(7, 1, 3);
+    private static final DigestSample PART = new DigestSample(7, 1, 3);
 
-    private record Retained(Items items, List<Row> rows) {}
+    private record Retained(CollectionCursor items, List<Row> rows) {}
 
-    private record Copy(ShardImage image, Engine target, long digest, long partDigest, long usedBytes) {}
+    private record Copy(ShardImage image, StorageEngine target, long digest, long partDigest, long usedBytes) {}
 
     private final long seed = Long.getLong("synap.seed", System.nanoTime());
     private final Random random = new Random(seed);
-    private final CollectionHistory history = new CollectionHistory(random);
-    private final TestStore store = new TestStore();
-    private final Engine replica = engine(43);
-    private final Shard shard = store.shardOf(CollectionHistory.key(0));
-    private final Map<String, ModelCollection> model = new HashMap<>();
-    private final Items items = new Items();
+    private final RandomCollectionOperations history = new RandomCollectionOperations(random);
+    private final EngineFixture store = new EngineFixture();
+    private final StorageEngine replica = engine(43);
+    private final Shard shard = store.shardOf(RandomCollectionOperations.key(0));
+    private final Map<String, CollectionReferenceModel> model = new HashMap<>();
+    private final CollectionCursor items = new CollectionCursor();
     private final NativeBuffer text = new NativeBuffer(1 << 17);
     private @Nullable Retained retained;
     private @Nullable Copy copy;
 
-    private static Engine engine(long hashSeed) {
-        return new Engine(new EngineOptions(hashSeed, AccessTracking.NONE, 1 << 20));
+    private static StorageEngine engine(long hashSeed) {
+        return new StorageEngine(new EngineOptions(hashSeed, AccessTracking.NONE, 1 << 20));
     }
 
     @AfterEach
@@ -90,13 +90,13 @@ class CollectionModelTest {
             store.now += random.nextInt(3);
             model.values().forEach(each -> each.expire(store.now));
             model.values().removeIf(each -> each.size() == 0 || (each.deadline != 0 && each.deadline <= store.now));
-            int key = random.nextInt(CollectionHistory.KEYS);
+            int key = random.nextInt(RandomCollectionOperations.KEYS);
             change(key);
             if (random.nextInt(8) == 0) {
-                check(CollectionHistory.key(key));
+                check(RandomCollectionOperations.key(key));
             }
             if (random.nextInt(4) == 0) {
-                var _ = store.engine.tidy();
+                var _ = store.engine.reclaimMemory();
             }
             copySlice();
         }
@@ -108,14 +108,14 @@ class CollectionModelTest {
         assertThat(other.digest()).isEqualTo(shard.digest());
         assertThat(other.usedBytes()).isEqualTo(shard.usedBytes());
         var _ = apply(new KvOperation.Flush());
-        for (Engine engine : List.of(store.engine, replica)) {
-            while (engine.tidy()) {}
+        for (StorageEngine engine : List.of(store.engine, replica)) {
+            while (engine.reclaimMemory()) {}
             assertThat(engine.shard(shard.index()).pages().slabBytes()).isZero();
         }
     }
 
-    private Outcome apply(Operation operation) {
-        return TestStore.withEncoded(operation, encoded -> {
+    private OperationOutcome apply(Operation operation) {
+        return EngineFixture.withEncoded(operation, encoded -> {
             assertThat(OperationCodec.decode(encoded)).isEqualTo(operation);
             long before = shard.sequence();
             shard.apply(encoded, store.now, store.outcome, entry -> {});
@@ -127,13 +127,13 @@ class CollectionModelTest {
     }
 
     private void change(int number) {
-        String key = CollectionHistory.key(number);
-        ModelCollection present = model.get(key);
+        String key = RandomCollectionOperations.key(number);
+        CollectionReferenceModel present = model.get(key);
         int choice = random.nextInt(1000);
         if (choice < 60) {
             var _ = apply(new SystemOperation.Advance(1 + random.nextInt(100), List.of()));
         } else if (choice < 64) {
-            assertThat(apply(new KvOperation.Delete(bytes(key), TestStore.ALWAYS, false, false))
+            assertThat(apply(new KvOperation.Delete(bytes(key), EngineFixture.ALWAYS, false, false))
                             .applied())
                     .isEqualTo(present != null);
             model.remove(key);
@@ -152,17 +152,17 @@ class CollectionModelTest {
         }
     }
 
-    private void change(String key, @Nullable ModelCollection present, CollectionOperation operation) {
-        Outcome outcome = apply(operation);
-        boolean replaces = (operation.options() & CollectionWriter.REPLACE) != 0;
+    private void change(String key, @Nullable CollectionReferenceModel present, CollectionOperation operation) {
+        OperationOutcome outcome = apply(operation);
+        boolean replaces = (operation.options() & CollectionOperationWriter.REPLACE) != 0;
         if (present != null && present.type != operation.type() && !replaces) {
             assertThat(outcome.rejection()).isEqualTo(ErrorCode.WRONG_TYPE);
             return;
         }
         if (operation.verb() == CollectionVerb.COPY) {
-            String name = ModelCollection.text(
+            String name = CollectionReferenceModel.text(
                     ((CollectionOperation.Member) operation.items().getFirst()).member());
-            ModelCollection source = model.get(name);
+            CollectionReferenceModel source = model.get(name);
             boolean copies = source != null && source.type == operation.type() && !name.equals(key);
             assertThat(outcome.applied()).isEqualTo(copies);
             if (copies) {
@@ -170,20 +170,20 @@ class CollectionModelTest {
             }
             return;
         }
-        ModelCollection next = present == null || replaces ? new ModelCollection(operation.type()) : present;
+        CollectionReferenceModel next = present == null || replaces ? new CollectionReferenceModel(operation.type()) : present;
         next.deadline = replaces ? operation.deadline() : next.deadline;
         next.apply(operation, store.now);
         model.put(key, next);
         assertThat(List.of(
                         outcome.number(),
-                        outcome.itemNumber(CollectionWriter.CHANGED),
-                        outcome.itemNumber(CollectionWriter.SIZE)))
+                        outcome.itemNumber(CollectionOperationWriter.CHANGED),
+                        outcome.itemNumber(CollectionOperationWriter.SIZE)))
                 .isEqualTo(List.of(next.number, next.changed, (long) next.size()));
         assertThat(outcome.applied()).isEqualTo(next.number + next.changed > 0 || (replaces && present != null));
     }
 
     private void check(String key) {
-        ModelCollection expected = model.get(key);
+        CollectionReferenceModel expected = model.get(key);
         Long entry = store.withEntry(key, address -> address);
         assertThat(entry != null).isEqualTo(expected != null && expected.size() > 0);
         if (entry == null || expected == null) {
@@ -191,9 +191,9 @@ class CollectionModelTest {
         }
         List<Row> rows = expected.rows();
         items.open(shard, entry, store.now);
-        assertThat(Entry.deadline(entry)).isEqualTo(expected.deadline);
+        assertThat(KeyValueEntry.deadline(entry)).isEqualTo(expected.deadline);
         List<Row> read = checkRows(items, rows);
-        if (Entry.has(entry, Entry.INTEGERS)) {
+        if (KeyValueEntry.has(entry, KeyValueEntry.INTEGERS)) {
             assertThat(read).isSortedAccordingTo(Comparator.comparingLong(row -> Long.parseLong(row.member())));
         } else if (items.isSmall() && expected.type == ValueType.HASH) {
             assertThat(read).isEqualTo(rows);
@@ -207,7 +207,7 @@ class CollectionModelTest {
         }
     }
 
-    private static List<Row> checkRows(Items reader, List<Row> rows) {
+    private static List<Row> checkRows(CollectionCursor reader, List<Row> rows) {
         List<Row> read = new ArrayList<>();
         for (boolean more = reader.seek(0); more; more = reader.next()) {
             read.add(row(reader));
@@ -228,11 +228,11 @@ class CollectionModelTest {
         return read;
     }
 
-    private void checkMembers(ModelCollection expected, List<Row> rows) {
+    private void checkMembers(CollectionReferenceModel expected, List<Row> rows) {
         for (int i = 0; i < 10; i++) {
             String member =
-                    i % 2 == 0 ? rows.get(random.nextInt(rows.size())).member() : ModelCollection.text(history.text());
-            Memory.copy(member.getBytes(StandardCharsets.ISO_8859_1), 0, text.address(), member.length());
+                    i % 2 == 0 ? rows.get(random.nextInt(rows.size())).member() : CollectionReferenceModel.text(history.text());
+            RawMemory.copy(member.getBytes(StandardCharsets.ISO_8859_1), 0, text.address(), member.length());
             Row row = expected.members.get(member);
             assertThat(items.find(text.address(), member.length()) ? row(items) : null)
                     .isEqualTo(row);
@@ -266,7 +266,7 @@ class CollectionModelTest {
         }
     }
 
-    private static Row row(Items reader) {
+    private static Row row(CollectionCursor reader) {
         ValueType type = reader.type();
         return new Row(
                 text(reader.member(), reader.memberLength()),
@@ -276,7 +276,7 @@ class CollectionModelTest {
     }
 
     private static String text(long address, int length) {
-        return new String(Memory.toArray(address, length), StandardCharsets.ISO_8859_1);
+        return new String(RawMemory.toArray(address, length), StandardCharsets.ISO_8859_1);
     }
 
     /** Reads an image so slowly that most collections change before they are written. */

@@ -2,13 +2,13 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.family.Family;
-import io.synap.engine.family.Outcome;
+import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.kv.AccessTracking;
-import io.synap.engine.kv.Entry;
-import io.synap.engine.kv.Items;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.CollectionOperation;
@@ -16,12 +16,12 @@ import io.synap.protocol.operation.CollectionOperation.Field;
 import io.synap.protocol.operation.CollectionOperation.Item;
 import io.synap.protocol.operation.CollectionOperation.Member;
 import io.synap.protocol.operation.CollectionVerb;
-import io.synap.protocol.operation.CollectionWriter;
+import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.resp.RespText;
-import io.synap.protocol.state.Sample;
+import io.synap.protocol.state.DigestSample;
 import io.synap.protocol.state.ShardImage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -40,10 +40,10 @@ import org.junit.jupiter.api.Test;
 class CollectionTest {
     private static final String KEY = "{k}";
 
-    private final TestStore store = new TestStore();
+    private final EngineFixture store = new EngineFixture();
     private final NativeBuffer texts = new NativeBuffer(0);
     private final Shard shard = store.shardOf(KEY);
-    private final CollectionWriter out = new CollectionWriter();
+    private final CollectionOperationWriter out = new CollectionOperationWriter();
 
     @AfterEach
     void close() {
@@ -52,7 +52,7 @@ class CollectionTest {
 
     private static Operation operation(
             CollectionVerb verb, ValueType type, String key, int from, int to, IntFunction<Item> item) {
-        int options = type == ValueType.HASH ? CollectionWriter.WITH_DEADLINES : 0;
+        int options = type == ValueType.HASH ? CollectionOperationWriter.WITH_DEADLINES : 0;
         return new CollectionOperation(
                 verb,
                 type,
@@ -63,7 +63,7 @@ class CollectionTest {
                 IntStream.range(from, to).mapToObj(item).toList());
     }
 
-    private Outcome put(ValueType type, String key, int from, int to, IntFunction<Item> item) {
+    private OperationOutcome put(ValueType type, String key, int from, int to, IntFunction<Item> item) {
         return store.apply(operation(CollectionVerb.PUT, type, key, from, to, item));
     }
 
@@ -83,13 +83,13 @@ class CollectionTest {
         return Objects.requireNonNull(store.withEntry(key, entry -> entry));
     }
 
-    private Items items(String key) {
-        return new Items().open(shard, entry(key), store.now);
+    private CollectionCursor items(String key) {
+        return new CollectionCursor().open(shard, entry(key), store.now);
     }
 
     private int tidy() {
         int steps = 0;
-        while (shard.tidy()) {
+        while (shard.reclaimMemory()) {
             steps++;
         }
         return steps;
@@ -105,9 +105,9 @@ class CollectionTest {
                 new Border(ValueType.SORTED_SET, 128, CollectionTest::scored, "listpack", "skiplist"),
                 new Border(ValueType.LIST, 512, CollectionTest::member, "listpack", "quicklist"))) {
             put(each.type, KEY, 0, each.items, each.item);
-            assertThat(Items.encoding(entry(KEY))).isEqualTo(each.small);
+            assertThat(CollectionCursor.encoding(entry(KEY))).isEqualTo(each.small);
             put(each.type, KEY, each.items, each.items + 1, each.item);
-            assertThat(Items.encoding(entry(KEY))).isEqualTo(each.large);
+            assertThat(CollectionCursor.encoding(entry(KEY))).isEqualTo(each.large);
             store.delete(KEY);
         }
     }
@@ -118,9 +118,9 @@ class CollectionTest {
         put(ValueType.SET, "set", 8000, 8010, CollectionTest::member);
         put(ValueType.SORTED_SET, "sorted", 0, 10, CollectionTest::scored);
 
-        assertThat(Entry.valueLength(entry("hash"))).isEqualTo(2 + 10 * ("field0value".length() + 2));
-        assertThat(Entry.valueLength(entry("set"))).isEqualTo(2 + 10 * 2);
-        assertThat(Entry.valueLength(entry("sorted"))).isEqualTo(2 + 10 * ("member0".length() + 2));
+        assertThat(KeyValueEntry.valueLength(entry("hash"))).isEqualTo(2 + 10 * ("field0value".length() + 2));
+        assertThat(KeyValueEntry.valueLength(entry("set"))).isEqualTo(2 + 10 * 2);
+        assertThat(KeyValueEntry.valueLength(entry("sorted"))).isEqualTo(2 + 10 * ("member0".length() + 2));
     }
 
     @Test
@@ -134,8 +134,8 @@ class CollectionTest {
                 new KvOperation.Append(key, one),
                 new KvOperation.SetRange(key, 0, Bytes.EMPTY),
                 new KvOperation.Take(key, 1, 10),
-                new KvOperation.Set(key, one, TestStore.NO_EXPIRY, TestStore.ALWAYS, true),
-                new KvOperation.Delete(key, TestStore.ALWAYS, false, true))) {
+                new KvOperation.Set(key, one, EngineFixture.NO_EXPIRY, EngineFixture.ALWAYS, true),
+                new KvOperation.Delete(key, EngineFixture.ALWAYS, false, true))) {
             assertThat(store.apply(each).rejection()).as("%s", each).isEqualTo(ErrorCode.WRONG_TYPE);
         }
 
@@ -154,7 +154,7 @@ class CollectionTest {
                         .number())
                 .isEqualTo(2);
 
-        Outcome outcome = put(ValueType.LIST, KEY, 0, 2, i -> member("x".repeat((1 << 20) + i)));
+        OperationOutcome outcome = put(ValueType.LIST, KEY, 0, 2, i -> member("x".repeat((1 << 20) + i)));
 
         assertThat(outcome.rejection()).isEqualTo(ErrorCode.VALUE_TOO_LARGE);
         assertThat(items(KEY).size()).isEqualTo(2);
@@ -169,7 +169,7 @@ class CollectionTest {
         put(ValueType.LIST, "list", 0, 1, CollectionTest::member);
         put(ValueType.SET, "set", 0, 1, CollectionTest::member);
 
-        assertThat(ready).containsExactly(Family.Kind.KEY + " list");
+        assertThat(ready).containsExactly(DataTypeStore.Kind.KEY + " list");
     }
 
     @Test
@@ -200,7 +200,7 @@ class CollectionTest {
         long cursor = 0;
         int round = 0;
         do {
-            Items items = items(KEY);
+            CollectionCursor items = items(KEY);
             cursor = items.scan(cursor, 100, () -> seen.add(RespText.toLong(items.member(), items.memberLength())));
             assertThat(cursor).isBetween(0L, 1L << 52);
             CollectionVerb verb = round++ % 2 == 0 ? CollectionVerb.PUT : CollectionVerb.REMOVE;
@@ -213,7 +213,7 @@ class CollectionTest {
 
     @Test
     void eachItemOfALargeCollectionIsInSomeSample() {
-        try (TestStore other = new TestStore()) {
+        try (EngineFixture other = new EngineFixture()) {
             put(ValueType.LIST, KEY, 0, 2000, i -> member("x".repeat(400)));
             other.apply(operation(
                     CollectionVerb.PUT,
@@ -223,7 +223,7 @@ class CollectionTest {
                     2000,
                     i -> member((i == 1999 ? "y" : "x").repeat(400))));
 
-            assertThat(LongStream.range(0, 8).mapToObj(round -> new Sample(1, 1, round)))
+            assertThat(LongStream.range(0, 8).mapToObj(round -> new DigestSample(1, 1, round)))
                     .filteredOn(
                             sample -> shard.digest(sample) != other.shardOf(KEY).digest(sample))
                     .hasSize(1);
@@ -240,11 +240,11 @@ class CollectionTest {
         assertThat(shard.usedBytes()).isBetween(physical * 3 / 4, physical * 3 / 2);
 
         try (ShardImage image = store.engine.openImage(shard.index());
-                Engine copy = new Engine(new EngineOptions(7, AccessTracking.NONE, 1 << 20))) {
+                StorageEngine copy = new StorageEngine(new EngineOptions(7, AccessTracking.NONE, 1 << 20))) {
             Item most = new CollectionOperation.Range(10, members - 3000L);
-            Outcome trimmed =
+            OperationOutcome trimmed =
                     store.apply(operation(CollectionVerb.REMOVE_RANGES, ValueType.SORTED_SET, KEY, 0, 1, i -> most));
-            assertThat(trimmed.itemNumber(CollectionWriter.SIZE)).isEqualTo(3000);
+            assertThat(trimmed.itemNumber(CollectionOperationWriter.SIZE)).isEqualTo(3000);
             // With the image, each page that had been changed would be a copy.
             assertThat(shard.pages().slabBytes() - physical).isLessThan(200_000);
             assertThat(tidy()).isGreaterThan(members / 200);
@@ -258,10 +258,10 @@ class CollectionTest {
             assertThat(restored.digest()).isEqualTo(digest);
 
             long before = restored.pages().slabBytes();
-            store.apply(restored, new KvOperation.Delete(Bytes.utf8(KEY), TestStore.ALWAYS, false, false));
+            store.apply(restored, new KvOperation.Delete(Bytes.utf8(KEY), EngineFixture.ALWAYS, false, false));
             assertThat(restored.usedBytes()).isZero();
             assertThat(restored.pages().slabBytes()).isEqualTo(before);
-            while (restored.tidy()) {}
+            while (restored.reclaimMemory()) {}
             assertThat(restored.pages().slabBytes()).isZero();
         }
         tidy();
@@ -289,7 +289,7 @@ class CollectionTest {
 
         long key = texts.address();
         long text = RespText.putAscii(key, KEY);
-        Memory.putByte(text, (byte) 'm');
+        RawMemory.putByte(text, (byte) 'm');
         for (int from = 0; from < members; from += 1000) {
             out.put(ValueType.SORTED_SET, key, KEY.length(), 0);
             for (int i = from; i < from + 1000; i++) {

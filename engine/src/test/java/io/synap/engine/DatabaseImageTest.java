@@ -2,7 +2,7 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.family.Outcome;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.protocol.operation.Bytes;
@@ -28,7 +28,7 @@ final class DatabaseImageTest {
 
     @Test
     void eachImageHasTheNamesAndDatabasesOfItsOwnTime() throws IOException {
-        try (TestStore store = new TestStore(OPTIONS)) {
+        try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
             for (int database = 0; database < 3; database++) {
                 apply(
@@ -59,7 +59,7 @@ final class DatabaseImageTest {
         }
     }
 
-    private static void verify(TestStore store, Shard shard, List<Runnable> changes) throws IOException {
+    private static void verify(EngineFixture store, Shard shard, List<Runnable> changes) throws IOException {
         Map<Long, ShardImage> images = new HashMap<>();
         for (Runnable change : changes) {
             images.put(shard.digest(), store.engine.openImage(shard.index()));
@@ -68,7 +68,7 @@ final class DatabaseImageTest {
         assertThat(images).hasSameSizeAs(changes).doesNotContainKey(shard.digest());
         for (var each : images.entrySet()) {
             try (ShardImage image = each.getValue();
-                    TestStore copy = new TestStore(OPTIONS)) {
+                    EngineFixture copy = new EngineFixture(OPTIONS)) {
                 boolean more = true;
                 while (more) {
                     more = image.next((address, length) -> copy.engine.restoreItems(shard.index(), address, length));
@@ -106,7 +106,7 @@ final class DatabaseImageTest {
     private static void apply(Shard shard, int database, OperationWriter written) {
         long operation = written.end();
         EncodedOperation.setDatabase(operation, database);
-        Outcome outcome = new Outcome();
+        OperationOutcome outcome = new OperationOutcome();
         shard.apply(operation, 1, outcome, ValueSink.NONE);
         assertThat(outcome.applied()).isTrue();
     }

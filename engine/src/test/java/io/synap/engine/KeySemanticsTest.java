@@ -2,7 +2,7 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.family.Outcome;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.KvOperation.Append;
@@ -27,9 +27,9 @@ final class KeySemanticsTest {
     private static final Condition IF_ABSENT = new Condition.IfAbsent();
     private static final Condition IF_PRESENT = new Condition.IfPresent();
     private static final Expiry KEEP = new Expiry.Keep();
-    private static final Expiry NONE = TestStore.NO_EXPIRY;
+    private static final Expiry NONE = EngineFixture.NO_EXPIRY;
 
-    private final TestStore store = new TestStore();
+    private final EngineFixture store = new EngineFixture();
 
     @AfterEach
     void close() {
@@ -120,7 +120,7 @@ final class KeySemanticsTest {
     void setRemovesTheDeadlineUnlessItIsKept() {
         store.setExpiring("k", "v", 100);
         long deadline = store.now + 100;
-        store.set("k", "w", KEEP, TestStore.ALWAYS, false);
+        store.set("k", "w", KEEP, EngineFixture.ALWAYS, false);
         assertThat(store.deadline("k")).isEqualTo(deadline);
         store.apply(new Append(key(), Bytes.utf8("x")));
         store.apply(new SetRange(key(), 0, Bytes.utf8("7")));
@@ -151,7 +151,7 @@ final class KeySemanticsTest {
         } else {
             store.setExpiring("k", "v", before);
         }
-        Outcome outcome = store.apply(new Expire(key(), store.now + after, rule));
+        OperationOutcome outcome = store.apply(new Expire(key(), store.now + after, rule));
         assertThat(outcome.number()).isEqualTo(taken ? 1 : 0);
         assertThat(outcome.applied()).isEqualTo(taken);
         long expected = taken ? store.now + after : before == 0 ? 0 : store.now + before;
@@ -161,7 +161,7 @@ final class KeySemanticsTest {
     @Test
     void expireIntoThePastDeletes() {
         store.set("k", "v");
-        Outcome outcome = store.apply(new Expire(key(), store.now, ExpireRule.ALWAYS));
+        OperationOutcome outcome = store.apply(new Expire(key(), store.now, ExpireRule.ALWAYS));
         assertThat(outcome.number()).isEqualTo(1);
         assertThat(outcome.applied()).isTrue();
         assertThat(outcome.version()).isZero();

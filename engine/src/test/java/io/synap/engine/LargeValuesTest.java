@@ -3,11 +3,11 @@ package io.synap.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.kv.AccessTracking;
-import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.memory.LargeValue;
-import io.synap.engine.memory.LargeValues;
+import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.PagePool;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.KvOperation;
 import java.lang.foreign.Arena;
@@ -21,7 +21,7 @@ final class LargeValuesTest {
     private static final int MEBIBYTE = 1 << 20;
     private static final Bytes KEY = Bytes.utf8("k");
 
-    private final TestStore store = new TestStore(new EngineOptions(5, AccessTracking.NONE, 256 * MEBIBYTE));
+    private final EngineFixture store = new EngineFixture(new EngineOptions(5, AccessTracking.NONE, 256 * MEBIBYTE));
     private final Shard shard = store.shardOf("k");
 
     @AfterEach
@@ -32,14 +32,14 @@ final class LargeValuesTest {
     @Test
     void growingDoesNotMoveCompletePieces() {
         store.set("k", "0123456789abcdef".repeat(5_000));
-        Long first = store.withEntry("k", entry -> LargeValues.address(Entry.pieces(entry), 0));
+        Long first = store.withEntry("k", entry -> LargeValueAllocator.address(KeyValueEntry.pieces(entry), 0));
         StringBuilder expected = new StringBuilder("0123456789abcdef".repeat(5_000));
         for (int i = 0; i < 500; i++) {
             String part = Integer.toString(i).repeat(100 + i % 1_000);
             store.apply(new KvOperation.Append(KEY, Bytes.utf8(part)));
             expected.append(part);
         }
-        Long same = store.withEntry("k", entry -> LargeValues.address(Entry.pieces(entry), 0));
+        Long same = store.withEntry("k", entry -> LargeValueAllocator.address(KeyValueEntry.pieces(entry), 0));
         assertThat(same).isEqualTo(first);
         assertThat(store.get("k")).isEqualTo(expected.toString());
         long grown = shard.usedBytes();
@@ -56,7 +56,7 @@ final class LargeValuesTest {
             store.apply(new KvOperation.SetRange(KEY, offset, Bytes.utf8("end" + mebibytes)));
             length = offset + 3 + Integer.toString(mebibytes).length();
         }
-        assertThat(store.<Integer>withEntry("k", Entry::valueLength)).isEqualTo(length);
+        assertThat(store.<Integer>withEntry("k", KeyValueEntry::valueLength)).isEqualTo(length);
         assertThat(part(MEBIBYTE - 3, 5)).isEqualTo("end1\0");
         assertThat(part(127 * MEBIBYTE - 4, 8)).isEqualTo("\0end127\0");
         assertThat(part(200 * MEBIBYTE - 4, 7)).isEqualTo("\0end200");
@@ -70,7 +70,7 @@ final class LargeValuesTest {
     void overwritingTakesNoMoreMemoryEachTime() {
         Bytes value = Bytes.of(new byte[12 * MEBIBYTE]);
         for (int i = 0; i < 20; i++) {
-            store.apply(new KvOperation.Set(KEY, value, TestStore.NO_EXPIRY, TestStore.ALWAYS, false));
+            store.apply(new KvOperation.Set(KEY, value, EngineFixture.NO_EXPIRY, EngineFixture.ALWAYS, false));
         }
         assertThat(store.engine.reservedBytes()).isLessThan(48 * MEBIBYTE);
     }
@@ -78,7 +78,7 @@ final class LargeValuesTest {
     @Test
     void valuesKeptOnlyByReadersAreCounted() {
         try (PagePool pool = new PagePool()) {
-            LargeValues values = new LargeValues(pool);
+            LargeValueAllocator values = new LargeValueAllocator(pool);
             long read = values.create(100_000);
             long unread = values.create(200_000);
             values.retain(read);
@@ -105,8 +105,8 @@ final class LargeValuesTest {
         return store.withEntry("k", entry -> {
             try (Arena arena = Arena.ofConfined()) {
                 long copy = arena.allocate(length).address();
-                Entry.copyValue(entry, from, length, copy);
-                return new String(Memory.toArray(copy, length), StandardCharsets.US_ASCII);
+                KeyValueEntry.copyValue(entry, from, length, copy);
+                return new String(RawMemory.toArray(copy, length), StandardCharsets.US_ASCII);
             }
         });
     }
@@ -119,12 +119,12 @@ final class LargeValuesTest {
                 Arena arena = Arena.ofConfined()) {
             long copy = arena.allocate(value.length()).address();
             value.copy(0, value.length(), copy);
-            return new String(Memory.toArray(copy, value.length()), StandardCharsets.US_ASCII);
+            return new String(RawMemory.toArray(copy, value.length()), StandardCharsets.US_ASCII);
         }
     }
 
     private void tidy() {
-        while (shard.tidy()) {
+        while (shard.reclaimMemory()) {
             // repeated in small steps
         }
     }

@@ -2,7 +2,7 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.family.Outcome;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.protocol.operation.Bytes;
@@ -26,7 +26,7 @@ final class NamedExpiryTest {
 
         @Override
         public void value(long entry) {
-            taken.add(Bytes.of(TestStore.keyOf(entry)));
+            taken.add(Bytes.of(EngineFixture.keyOf(entry)));
         }
 
         @Override
@@ -41,7 +41,7 @@ final class NamedExpiryTest {
 
     @Test
     void eachKeyIsReportedBeforeItsRemovalAndAFullSinkEndsTheStep() {
-        try (TestStore store = new TestStore()) {
+        try (EngineFixture store = new EngineFixture()) {
             Shard shard = store.shardOf("{t}");
             for (int i = 0; i < 10; i++) {
                 store.setExpiring("{t}" + i, "v", 10 + i);
@@ -59,11 +59,11 @@ final class NamedExpiryTest {
 
     @Test
     void replayWithNamesGivesTheSameState() {
-        SplittableRandom random = Seed.random("replayWithNamesGivesTheSameState");
-        RandomHistory history = new RandomHistory(random, 500, 30_000);
-        try (TestStore store = new TestStore();
-                TestStore copy = new TestStore(new EngineOptions(7, AccessTracking.NONE, 1 << 20))) {
-            Shard shard = store.shardOf(RandomHistory.shardKey());
+        SplittableRandom random = RandomTestSeed.random("replayWithNamesGivesTheSameState");
+        RandomKeyOperations history = new RandomKeyOperations(random, 500, 30_000);
+        try (EngineFixture store = new EngineFixture();
+                EngineFixture copy = new EngineFixture(new EngineOptions(7, AccessTracking.NONE, 1 << 20))) {
+            Shard shard = store.shardOf(RandomKeyOperations.shardKey());
             int named = 0;
             for (int i = 0; i < 30_000; i++) {
                 Operation operation = history.next();
@@ -80,7 +80,7 @@ final class NamedExpiryTest {
                 }
                 if (applied) {
                     long time = history.now;
-                    var _ = TestStore.withEncoded(logged, address -> {
+                    var _ = EngineFixture.withEncoded(logged, address -> {
                         copy.engine.replay(shard.index(), shard.sequence(), time, address);
                         return true;
                     });
@@ -91,8 +91,8 @@ final class NamedExpiryTest {
         }
     }
 
-    private static Outcome advance(TestStore store, Shard shard, long itemsMax, ValueSink sink) {
-        return TestStore.withEncoded(new SystemOperation.Advance(itemsMax), address -> {
+    private static OperationOutcome advance(EngineFixture store, Shard shard, long itemsMax, ValueSink sink) {
+        return EngineFixture.withEncoded(new SystemOperation.Advance(itemsMax), address -> {
             shard.lock();
             try {
                 shard.apply(address, store.now, store.outcome, sink);

@@ -2,8 +2,8 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.family.Outcome;
-import io.synap.engine.record.RecordState;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.KvOperation;
@@ -17,25 +17,25 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Records compared with a map. {@link MixedHistoryTest} covers replay and images. */
+/** Records compared with a map. {@link MixedDeterminismTest} covers replay and images. */
 final class RecordSpaceTest {
-    private final TestStore store = new TestStore();
-    private final Shard shard = store.shardOf(RandomHistory.shardKey());
+    private final EngineFixture store = new EngineFixture();
+    private final Shard shard = store.shardOf(RandomKeyOperations.shardKey());
 
     @Test
     void recordsBehaveLikeTheModel() {
-        SplittableRandom random = Seed.random("recordsBehaveLikeTheModel");
-        RecordHistory history = new RecordHistory(random);
-        Map<Bytes, RecordState> model = new HashMap<>();
+        SplittableRandom random = RandomTestSeed.random("recordsBehaveLikeTheModel");
+        RandomRecordOperations history = new RandomRecordOperations(random);
+        Map<Bytes, SystemRecordState> model = new HashMap<>();
         try (store) {
             for (int i = 0; i < 20_000; i++) {
-                List<RecordState> all = List.copyOf(model.values());
+                List<SystemRecordState> all = List.copyOf(model.values());
                 long version =
                         all.isEmpty() ? 7 : all.get(random.nextInt(all.size())).version();
                 RecordOperation operation = history.next(version);
-                assertThat(TestStore.withEncoded(operation, OperationCodec::decode))
+                assertThat(EngineFixture.withEncoded(operation, OperationCodec::decode))
                         .isEqualTo(operation);
-                Outcome outcome = store.apply(shard, operation);
+                OperationOutcome outcome = store.apply(shard, operation);
                 switch (operation) {
                     case RecordOperation.Put put -> check(put, outcome, model);
                     case RecordOperation.Remove remove -> check(remove, outcome, model);
@@ -45,18 +45,18 @@ final class RecordSpaceTest {
         }
     }
 
-    private void check(RecordOperation.Put put, Outcome outcome, Map<Bytes, RecordState> model) {
+    private void check(RecordOperation.Put put, OperationOutcome outcome, Map<Bytes, SystemRecordState> model) {
         if (!matches(put.expectedVersion(), model.get(put.name()))) {
             assertThat(outcome.rejection()).isEqualTo(ErrorCode.VERSION_MISMATCH);
         } else if (put.value().length() > RecordOperation.VALUE_BYTES_MAX) {
             assertThat(outcome.rejection()).isEqualTo(ErrorCode.VALUE_TOO_LARGE);
         } else {
             assertThat(outcome.version()).isEqualTo(shard.sequence());
-            model.put(put.name(), new RecordState(put.name(), put.value(), shard.sequence()));
+            model.put(put.name(), new SystemRecordState(put.name(), put.value(), shard.sequence()));
         }
     }
 
-    private static void check(RecordOperation.Remove remove, Outcome outcome, Map<Bytes, RecordState> model) {
+    private static void check(RecordOperation.Remove remove, OperationOutcome outcome, Map<Bytes, SystemRecordState> model) {
         if (matches(remove.expectedVersion(), model.get(remove.name()))) {
             assertThat(outcome.rejection()).isNull();
             assertThat(outcome.applied()).isEqualTo(model.remove(remove.name()) != null);
@@ -65,14 +65,14 @@ final class RecordSpaceTest {
         }
     }
 
-    private static boolean matches(long expected, @Nullable RecordState present) {
+    private static boolean matches(long expected, @Nullable SystemRecordState present) {
         return expected == RecordOperation.ANY_VERSION || expected == (present == null ? 0 : present.version());
     }
 
     @Test
     void flushAndExpiryLeaveRecords() {
         try (store) {
-            Bytes name = Bytes.utf8(RandomHistory.shardKey());
+            Bytes name = Bytes.utf8(RandomKeyOperations.shardKey());
             store.apply(shard, new RecordOperation.Put(name, Bytes.utf8("secret"), 0));
             store.apply(shard, new KvOperation.Flush());
             store.now = Long.MAX_VALUE >> 1;

@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Test;
 final class ScanTest {
     @Test
     void keysThatExistDuringTheWholeScanAreVisited() {
-        SplittableRandom random = Seed.random("keysThatExistDuringTheWholeScanAreVisited");
+        SplittableRandom random = RandomTestSeed.random("keysThatExistDuringTheWholeScanAreVisited");
         for (int round = 0; round < 30; round++) {
-            try (TestStore store = new TestStore(new EngineOptions(random.nextLong(), AccessTracking.NONE, 1000))) {
+            try (EngineFixture store = new EngineFixture(new EngineOptions(random.nextLong(), AccessTracking.NONE, 1000))) {
                 Shard shard = store.shardOf("{k}");
                 int kept = random.nextInt(1, 3_000);
                 for (int i = 0; i < kept; i++) {
@@ -48,7 +48,7 @@ final class ScanTest {
 
     @Test
     void oneCallDoesBoundedWorkEvenWhenNothingIsLeft() {
-        try (TestStore store = new TestStore()) {
+        try (EngineFixture store = new EngineFixture()) {
             Shard shard = store.shardOf("{k}");
             for (int i = 0; i < 50_000; i++) {
                 store.setExpiring("{k}" + i, "v", 10);
@@ -66,7 +66,7 @@ final class ScanTest {
 
     @Test
     void aScanOfAShardAtRestVisitsEachOnce() {
-        try (TestStore store = new TestStore()) {
+        try (EngineFixture store = new EngineFixture()) {
             Shard shard = store.shardOf("{k}");
             for (int i = 0; i < 10_000; i++) {
                 store.set("{k}" + i, "v");
@@ -87,6 +87,6 @@ final class ScanTest {
     }
 
     private static String keyOf(long entry) {
-        return new String(TestStore.keyOf(entry), StandardCharsets.UTF_8);
+        return new String(EngineFixture.keyOf(entry), StandardCharsets.UTF_8);
     }
 }

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
-import io.synap.engine.family.Outcome;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.AccessTracking;
-import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.memory.LargeValue;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.KvOperation;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 final class ShardTest {
     private static final EngineOptions OPTIONS = new EngineOptions(7, AccessTracking.LRU, 1 << 20);
 
-    private final TestStore store = new TestStore(OPTIONS);
+    private final EngineFixture store = new EngineFixture(OPTIONS);
 
     @AfterEach
     void close() {
@@ -41,8 +41,8 @@ final class ShardTest {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         Shard shard = store.shardOf("k");
         Operation set = new KvOperation.Set(
-                Bytes.utf8("k"), Bytes.utf8("v".repeat(64)), new Expiry.At(store.now + 1_000), TestStore.ALWAYS, false);
-        long allocated = TestStore.withEncoded(set, operation -> {
+                Bytes.utf8("k"), Bytes.utf8("v".repeat(64)), new Expiry.At(store.now + 1_000), EngineFixture.ALWAYS, false);
+        long allocated = EngineFixture.withEncoded(set, operation -> {
             setAndGet(shard, operation, 300_000);
             long before = threads.getCurrentThreadAllocatedBytes();
             setAndGet(shard, operation, 20_000);
@@ -52,7 +52,7 @@ final class ShardTest {
     }
 
     private void setAndGet(Shard shard, long operation, int times) {
-        Outcome outcome = store.outcome;
+        OperationOutcome outcome = store.outcome;
         long key = EncodedOperation.key(operation);
         for (int i = 0; i < times; i++) {
             shard.lock();
@@ -67,7 +67,7 @@ final class ShardTest {
 
     @Test
     void deletingEverythingReturnsEveryByte() {
-        SplittableRandom random = Seed.random("deletingEverythingReturnsEveryByte");
+        SplittableRandom random = RandomTestSeed.random("deletingEverythingReturnsEveryByte");
         Shard shard = store.shardOf("{k}");
         long empty = shard.slabBytes();
         for (int i = 0; i < 5_000; i++) {
@@ -76,7 +76,7 @@ final class ShardTest {
         }
         long used = 0;
         for (int i = 0; i < 5_000; i++) {
-            Long bytes = store.withEntry("{k}" + i, Entry::bytes);
+            Long bytes = store.withEntry("{k}" + i, KeyValueEntry::bytes);
             used += bytes == null ? 0 : bytes;
         }
         assertThat(shard.usedBytes()).isEqualTo(used);
@@ -120,7 +120,7 @@ final class ShardTest {
         assertThat(shard.usedBytes()).isZero();
         assertThat(shard.slabBytes()).isGreaterThanOrEqualTo(full);
         int slices = 1;
-        while (shard.tidy()) {
+        while (shard.reclaimMemory()) {
             slices++;
         }
         assertThat(slices).isGreaterThan((int) (full >> 16) / 32);
@@ -189,29 +189,29 @@ final class ShardTest {
             store.set("{k}" + i, "v");
         }
         long entry = shard.evictionCandidate(EvictionPolicy.ALLKEYS_LRU, 5, 0, store.now);
-        assertThat(TestStore.keyOf(entry)).asString().isEqualTo("{k}cold");
-        assertThat(Entry.idleMillis(entry, store.now)).isEqualTo(60_000);
+        assertThat(EngineFixture.keyOf(entry)).asString().isEqualTo("{k}cold");
+        assertThat(KeyValueEntry.idleMillis(entry, store.now)).isEqualTo(60_000);
         assertThat(store.get("{k}cold")).isEqualTo("v");
-        Long idle = store.withEntry("{k}cold", e -> Entry.idleMillis(e, store.now));
+        Long idle = store.withEntry("{k}cold", e -> KeyValueEntry.idleMillis(e, store.now));
         assertThat(idle).isZero();
     }
 
     @Test
     void usesCountFromWhenTheyAreTracked() {
-        try (TestStore tracked = new TestStore(new EngineOptions(7, AccessTracking.NONE, 1000))) {
+        try (EngineFixture tracked = new EngineFixture(new EngineOptions(7, AccessTracking.NONE, 1000))) {
             tracked.set("k", "v");
             tracked.now += 60_000;
-            Long untracked = tracked.withEntry("k", e -> Entry.idleMillis(e, tracked.now));
+            Long untracked = tracked.withEntry("k", e -> KeyValueEntry.idleMillis(e, tracked.now));
             assertThat(untracked).isEqualTo(60_000);
             tracked.engine.trackAccess(AccessTracking.LRU);
-            Long used = tracked.withEntry("k", e -> Entry.idleMillis(e, tracked.now));
+            Long used = tracked.withEntry("k", e -> KeyValueEntry.idleMillis(e, tracked.now));
             assertThat(used).isZero();
         }
     }
 
     @Test
     void theLeastFrequentlyUsedKeyIsEvicted() {
-        try (TestStore lfu = new TestStore(new EngineOptions(7, AccessTracking.LFU, 1000))) {
+        try (EngineFixture lfu = new EngineFixture(new EngineOptions(7, AccessTracking.LFU, 1000))) {
             for (int i = 0; i < 4; i++) {
                 lfu.set("{k}" + i, "v");
                 for (int n = 0; n < 100 && i != 2; n++) {
@@ -220,8 +220,8 @@ final class ShardTest {
             }
             Shard shard = lfu.shardOf("{k}");
             long entry = shard.evictionCandidate(EvictionPolicy.ALLKEYS_LFU, 5, 0, lfu.now);
-            assertThat(TestStore.keyOf(entry)).asString().isEqualTo("{k}2");
-            Integer frequency = lfu.withEntry("{k}1", Entry::accessFrequency);
+            assertThat(EngineFixture.keyOf(entry)).asString().isEqualTo("{k}2");
+            Integer frequency = lfu.withEntry("{k}1", KeyValueEntry::accessFrequency);
             assertThat(frequency).isGreaterThan(5);
         }
     }
@@ -235,7 +235,7 @@ final class ShardTest {
         store.setExpiring("{k}late", "v", 200);
         store.setExpiring("{k}soon", "v", 100);
         long entry = shard.evictionCandidate(EvictionPolicy.VOLATILE_TTL, 1, 0, store.now);
-        assertThat(TestStore.keyOf(entry)).asString().isEqualTo("{k}soon");
+        assertThat(EngineFixture.keyOf(entry)).asString().isEqualTo("{k}soon");
         assertThat(shard.evictionCandidate(EvictionPolicy.NOEVICTION, 1, 0, store.now))
                 .isZero();
         assertThat(EvictionPolicy.parse("allkeys-lru")).isEqualTo(EvictionPolicy.ALLKEYS_LRU);
@@ -253,7 +253,7 @@ final class ShardTest {
         }
         Set<String> drawn = new HashSet<>();
         for (int i = 0; i < 5_000; i++) {
-            byte[] key = TestStore.keyOf(shard.randomEntry(i, store.now));
+            byte[] key = EngineFixture.keyOf(shard.randomEntry(i, store.now));
             drawn.add(new String(key, StandardCharsets.US_ASCII));
         }
         assertThat(drawn).hasSize(20).doesNotContain("{k}expired");
@@ -262,7 +262,7 @@ final class ShardTest {
     @Test
     void replayTakesOnlyTheNextSequenceAndOnlyWhatChangesSomething() {
         Shard shard = store.shardOf("k");
-        Operation delete = new KvOperation.Delete(Bytes.utf8("k"), TestStore.ALWAYS, false, false);
+        Operation delete = new KvOperation.Delete(Bytes.utf8("k"), EngineFixture.ALWAYS, false, false);
         assertThatThrownBy(() -> replay(shard, 2, delete))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("at sequence 0")
@@ -279,8 +279,8 @@ final class ShardTest {
         Thread[] threads = new Thread[6];
         for (int i = 0; i < threads.length; i++) {
             threads[i] = new Thread(() -> {
-                Outcome outcome = new Outcome();
-                int _ = TestStore.withEncoded(increment, at -> applyOften(shard, at, outcome));
+                OperationOutcome outcome = new OperationOutcome();
+                int _ = EngineFixture.withEncoded(increment, at -> applyOften(shard, at, outcome));
             });
             threads[i].start();
         }
@@ -293,7 +293,7 @@ final class ShardTest {
         shard.unlock();
     }
 
-    private int applyOften(Shard shard, long operation, Outcome outcome) {
+    private int applyOften(Shard shard, long operation, OperationOutcome outcome) {
         for (int i = 0; i < 50_000; i++) {
             shard.lock();
             shard.apply(operation, store.now, outcome, ValueSink.NONE);
@@ -303,7 +303,7 @@ final class ShardTest {
     }
 
     private void replay(Shard shard, long sequence, Operation operation) {
-        var _ = TestStore.withEncoded(operation, at -> {
+        var _ = EngineFixture.withEncoded(operation, at -> {
             store.engine.replay(shard.index(), sequence, store.now, at);
             return true;
         });
@@ -321,13 +321,13 @@ final class ShardTest {
         try (Arena arena = Arena.ofConfined()) {
             long at = arena.allocate(value.length()).address();
             value.copy(0, value.length(), at);
-            byte[] bytes = Memory.toArray(at, value.length());
+            byte[] bytes = RawMemory.toArray(at, value.length());
             return new String(bytes, StandardCharsets.US_ASCII);
         }
     }
 
     private static void tidy(Shard shard) {
-        while (shard.tidy()) {
+        while (shard.reclaimMemory()) {
             // repeated in small steps
         }
     }

@@ -15,7 +15,7 @@ final class SparsePagesTest {
     private static final int KEYS = 60_000;
     private static final EngineOptions OPTIONS = new EngineOptions(11, AccessTracking.NONE, 1 << 20);
 
-    private final TestStore store = new TestStore(OPTIONS);
+    private final EngineFixture store = new EngineFixture(OPTIONS);
     private final Shard shard = store.shardOf("{k}");
 
     @AfterEach
@@ -25,7 +25,7 @@ final class SparsePagesTest {
 
     @Test
     void memoryOfRandomlyDeletedKeysIsFreed() {
-        SplittableRandom random = Seed.random("memoryOfRandomlyDeletedKeysIsFreed");
+        SplittableRandom random = RandomTestSeed.random("memoryOfRandomlyDeletedKeysIsFreed");
         fill();
         long full = shard.slabBytes();
         int kept = thinOut(random);
@@ -34,7 +34,7 @@ final class SparsePagesTest {
         long sequence = shard.sequence();
         long usedBytes = shard.usedBytes();
         int slices = 1;
-        while (shard.tidy()) {
+        while (shard.reclaimMemory()) {
             slices++;
         }
         assertThat(shard.slabBytes()).isLessThan((long) (full * 0.3));
@@ -48,14 +48,14 @@ final class SparsePagesTest {
 
     @Test
     void anEmptiedShardKeepsNothing() {
-        SplittableRandom random = Seed.random("anEmptiedShardKeepsNothing");
+        SplittableRandom random = RandomTestSeed.random("anEmptiedShardKeepsNothing");
         long empty = shard.slabBytes();
         fill();
         thinOut(random);
         for (int i = 0; i < KEYS; i++) {
             store.delete(key(i));
             if (i % 3 == 0) {
-                shard.tidy();
+                shard.reclaimMemory();
             }
         }
         store.delete("{k}");
@@ -65,7 +65,7 @@ final class SparsePagesTest {
 
     @Test
     void remainingKeysAreFoundWhilePagesAreEmptied() {
-        SplittableRandom random = Seed.random("remainingKeysAreFoundWhilePagesAreEmptied");
+        SplittableRandom random = RandomTestSeed.random("remainingKeysAreFoundWhilePagesAreEmptied");
         fill();
         thinOut(random);
         boolean[] present = new boolean[KEYS];
@@ -73,7 +73,7 @@ final class SparsePagesTest {
             present[i] = store.get(key(i)) != null;
         }
         for (int i = 0; i < 20_000; i++) {
-            shard.tidy();
+            shard.reclaimMemory();
             int which = random.nextInt(KEYS);
             if (random.nextInt(4) > 0) {
                 assertThat(store.get(key(which))).isEqualTo(present[which] ? value(which) : null);
@@ -92,20 +92,20 @@ final class SparsePagesTest {
 
     @Test
     void anImageIsTheSameWhilePagesAreEmptied() throws IOException {
-        SplittableRandom random = Seed.random("anImageIsTheSameWhilePagesAreEmptied");
+        SplittableRandom random = RandomTestSeed.random("anImageIsTheSameWhilePagesAreEmptied");
         fill();
         thinOut(random);
-        try (TestStore copy = new TestStore(new EngineOptions(12, AccessTracking.NONE, 1 << 20));
+        try (EngineFixture copy = new EngineFixture(new EngineOptions(12, AccessTracking.NONE, 1 << 20));
                 ShardImage image = store.engine.openImage(shard.index())) {
             long digest = shard.digest();
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();
             do {
                 for (int i = 0; i < 50; i++) {
-                    shard.tidy();
+                    shard.reclaimMemory();
                 }
                 store.set(key(random.nextInt(KEYS)), "changed");
-            } while (image.next((address, length) -> HistoryTest.append(bytes, address, length)));
-            HistoryTest.restore(copy.engine, shard.index(), bytes, image);
+            } while (image.next((address, length) -> KeyDeterminismTest.append(bytes, address, length)));
+            KeyDeterminismTest.restore(copy.engine, shard.index(), bytes, image);
             assertThat(copy.engine.shard(shard.index()).digest()).isEqualTo(digest);
         }
     }
@@ -131,7 +131,7 @@ final class SparsePagesTest {
     }
 
     private void tidy() {
-        while (shard.tidy()) {
+        while (shard.reclaimMemory()) {
             // repeated in small steps
         }
     }

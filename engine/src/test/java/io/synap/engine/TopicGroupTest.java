@@ -2,7 +2,7 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.topic.GroupState;
+import io.synap.engine.topic.ExclusiveGroupState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.TopicOperation.Commit;
@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 
 /** Topics, and groups from the first member to the last. */
 final class TopicGroupTest {
-    private final TestStore store = new TestStore();
-    private final TestGroup group = TestGroup.create(store, "billing", 4, Strategy.RANGE);
+    private final EngineFixture store = new EngineFixture();
+    private final ExclusiveGroupFixture group = ExclusiveGroupFixture.create(store, "billing", 4, Strategy.RANGE);
 
     @AfterEach
     void close() {
@@ -118,7 +118,7 @@ final class TopicGroupTest {
         group.join("a", 0);
         group.advance(1);
         group.join("b", 0);
-        group.advance(TestGroup.SESSION_MILLIS - 1);
+        group.advance(ExclusiveGroupFixture.SESSION_MILLIS - 1);
         assertThat(group.owned("b")).containsExactly(0, 1, 2, 3);
     }
 
@@ -131,7 +131,7 @@ final class TopicGroupTest {
         assertThat(group.state().members().getFirst().epoch()).isGreaterThan(epoch);
         assertThat(group.owned("a")).containsExactly(0, 1, 2, 3);
         assertThat(group.commit("a", 1, 0, 5)).isEqualTo(ErrorCode.STALE_GENERATION);
-        group.advance(TestGroup.SESSION_MILLIS);
+        group.advance(ExclusiveGroupFixture.SESSION_MILLIS);
         assertThat(group.state().members()).isEmpty();
     }
 
@@ -142,7 +142,7 @@ final class TopicGroupTest {
         Commit both = new Commit(
                 group.name, Bytes.utf8("a"), 2, List.of(new PartitionOffset(1, 7), new PartitionOffset(2, 7)));
         assertThat(group.apply(both)).isEqualTo(ErrorCode.PARTITION_NOT_ASSIGNED);
-        assertThat(group.committed(1)).isEqualTo(GroupState.NONE);
+        assertThat(group.committed(1)).isEqualTo(ExclusiveGroupState.NONE);
         Commit nothing = new Commit(group.name, Bytes.utf8("a"), 2, List.of());
         assertThat(group.apply(nothing)).isEqualTo(ErrorCode.INVALID_ARGUMENT);
     }
@@ -171,14 +171,14 @@ final class TopicGroupTest {
     void aSessionEndsWithoutHeartbeats() {
         group.join("a");
         group.join("b");
-        group.advance(TestGroup.SESSION_MILLIS - 1);
+        group.advance(ExclusiveGroupFixture.SESSION_MILLIS - 1);
         assertThat(group.heartbeat("a")).isNull();
         group.advance(1);
         assertThat(group.state().generation()).isEqualTo(3);
         assertThat(group.owned("a")).containsExactly(0, 1, 2, 3);
         assertThat(group.heartbeat("b")).isEqualTo(ErrorCode.MEMBER_NOT_FOUND);
         assertThat(group.commit("b", 2, 2, 1)).isEqualTo(ErrorCode.MEMBER_NOT_FOUND);
-        group.advance(TestGroup.SESSION_MILLIS);
+        group.advance(ExclusiveGroupFixture.SESSION_MILLIS);
         assertThat(group.state().members()).isEmpty();
         assertThat(group.shard().nextDeadline()).isEqualTo(Long.MAX_VALUE);
     }
@@ -186,9 +186,9 @@ final class TopicGroupTest {
     @Test
     void aCommitCountsAsAHeartbeat() {
         group.join("a");
-        group.advance(TestGroup.SESSION_MILLIS - 1);
+        group.advance(ExclusiveGroupFixture.SESSION_MILLIS - 1);
         assertThat(group.commit("a", 1, 0, 1)).isNull();
-        group.advance(TestGroup.SESSION_MILLIS - 1);
+        group.advance(ExclusiveGroupFixture.SESSION_MILLIS - 1);
         assertThat(group.state().members()).hasSize(1);
     }
 
@@ -207,7 +207,7 @@ final class TopicGroupTest {
         group.join("a");
         group.join("b");
         group.join("c");
-        group.advance(TestGroup.SESSION_MILLIS);
+        group.advance(ExclusiveGroupFixture.SESSION_MILLIS);
         assertThat(group.state().members()).isEmpty();
         assertThat(group.state().generation()).isEqualTo(4);
     }
@@ -217,7 +217,7 @@ final class TopicGroupTest {
         group.join("a");
         store.now++;
         group.join("b");
-        store.now += TestGroup.SESSION_MILLIS;
+        store.now += ExclusiveGroupFixture.SESSION_MILLIS;
         assertThat(store.advance(group.shard(), 1).number()).isEqualTo(1);
         assertThat(group.owned("b")).containsExactly(0, 1, 2, 3);
     }
@@ -228,9 +228,9 @@ final class TopicGroupTest {
         // The node was stopped for a day, so it received no heartbeats.
         store.now += 86_400_000;
         assertThat(store.apply(group.shard(), new ResumeSessions()).applied()).isTrue();
-        group.advance(TestGroup.SESSION_MILLIS - 1);
+        group.advance(ExclusiveGroupFixture.SESSION_MILLIS - 1);
         assertThat(group.commit("a", 1, 0, 9)).isNull();
-        group.advance(TestGroup.SESSION_MILLIS);
+        group.advance(ExclusiveGroupFixture.SESSION_MILLIS);
         assertThat(group.state().members()).isEmpty();
         assertThat(store.apply(group.shard(), new ResumeSessions()).applied()).isFalse();
     }

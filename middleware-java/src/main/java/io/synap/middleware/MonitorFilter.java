@@ -72,7 +72,7 @@ public final class MonitorFilter implements Filter {
             return null;
         }
         request.setAttribute(ATTRIBUTE, own);
-        return new Watched(http, new WatchedResponse(answer, own.responseBody), own);
+        return new Watched(http, new CapturingServletResponse(answer, own.responseBody), own);
     }
 
     private static MonitoredRequest.Head head(HttpServletRequest request) {
@@ -84,18 +84,18 @@ public final class MonitorFilter implements Filter {
     }
 
     private static final class Watched extends HttpServletRequestWrapper implements AsyncListener {
-        private final WatchedResponse response;
+        private final CapturingServletResponse response;
         private final MonitoredRequest own;
         // A dispatch changes what the request says about these.
         private final String context;
         private final String mapped;
         private final String servletPath;
-        private @Nullable WatchedInput input;
+        private @Nullable CapturingServletInput input;
         private @Nullable BufferedReader reader;
         private volatile boolean isAsync;
         private volatile boolean failed;
 
-        Watched(HttpServletRequest request, WatchedResponse response, MonitoredRequest own) {
+        Watched(HttpServletRequest request, CapturingServletResponse response, MonitoredRequest own) {
             super(request);
             this.response = response;
             this.own = own;
@@ -111,7 +111,7 @@ public final class MonitorFilter implements Filter {
         @Override
         public synchronized ServletInputStream getInputStream() throws IOException {
             if (input == null) {
-                input = new WatchedInput(super.getInputStream(), own.requestBody, response::clientLeft);
+                input = new CapturingServletInput(super.getInputStream(), own.requestBody, response::clientLeft);
             }
             return input;
         }

@@ -38,11 +38,11 @@ public final class MonitoredRequest {
     /** The headers are only read for a capture. */
     record Outcome(String endpoint, int status, Supplier<Iterable<Map.Entry<String, String>>> headers) {}
 
-    final Body requestBody;
-    final Body responseBody;
+    final HttpBodyCapture requestBody;
+    final HttpBodyCapture responseBody;
 
     private final RequestMonitor.Content content;
-    private final Batches batches;
+    private final RecordBatchSender batches;
     private final String id;
     private final boolean sampled;
     private final String method;
@@ -61,7 +61,7 @@ public final class MonitoredRequest {
 
     MonitoredRequest(
             RequestMonitor.Content content,
-            Batches batches,
+            RecordBatchSender batches,
             String id,
             boolean sampled,
             String method,
@@ -83,8 +83,8 @@ public final class MonitoredRequest {
                 .or(() -> idIn(headers, "x-request-id"))
                 .orElse(Objects.requireNonNullElse(traceId, id));
         int bytesMax = sampled || content.when() != null ? content.bodyBytesMax() : 0;
-        requestBody = new Body(bytesMax);
-        responseBody = new Body(bytesMax);
+        requestBody = new HttpBodyCapture(bytesMax);
+        responseBody = new HttpBodyCapture(bytesMax);
     }
 
     public String id() {
@@ -138,7 +138,7 @@ public final class MonitoredRequest {
     private byte[] line(Outcome outcome, Duration duration) {
         String template = Objects.requireNonNullElse(endpoint, outcome.endpoint());
         long announced = announcedBytes();
-        JsonText json = new JsonText()
+        JsonLineBuilder json = new JsonLineBuilder()
                 .text("method", method)
                 .text("path", path)
                 .text("endpoint", template)

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class VertxMonitor implements Handler<HttpServerRequest> {
     private final RequestMonitor monitor;
     private final Router router;
-    private final VertxRoutes routes = new VertxRoutes();
+    private final VertxRouteTemplateResolver routes = new VertxRouteTemplateResolver();
 
     public VertxMonitor(RequestMonitor monitor, Router router) {
         this.monitor = monitor;
@@ -158,7 +158,7 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
         }
     }
 
-    private static Buffer keep(Buffer chunk, Body body) {
+    private static Buffer keep(Buffer chunk, HttpBodyCapture body) {
         int length = Math.min(chunk.length(), body.space());
         if (length > 0) {
             body.keep(chunk.getBytes(0, length), 0, length);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class MonitorFilterTest extends FrameworkContract {
+final class MonitorFilterTest extends MiddlewareContract {
     private static final Logger TOMCAT_LOG = Logger.getLogger("org.apache");
 
     @TempDir

@@ -35,7 +35,7 @@ final class RealServerTest {
                     .findFirst()
                     .orElseThrow();
             String url = "http://" + ready.replaceFirst("ready http=(\\S+) .*", "$1");
-            FrameworkContract.send(api(url, "/projects").POST(BodyPublishers.ofString("{\"id\":\"shop\"}")));
+            MiddlewareContract.send(api(url, "/projects").POST(BodyPublishers.ofString("{\"id\":\"shop\"}")));
             RequestMonitor monitor = RequestMonitor.builder(url, "shop")
                     .token(KEY)
                     .sampleRate(1)
@@ -49,16 +49,16 @@ final class RealServerTest {
                     .await()
                     .actualPort();
 
-            FrameworkContract.send(HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/orders/7"))
+            MiddlewareContract.send(HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/orders/7"))
                     .header("CF-IPCountry", "DE")
                     .POST(BodyPublishers.ofString("two books")));
-            Receiver.SOON.until(() -> monitor.stats().accepted() == 1);
+            FakeIngestServer.SOON.until(() -> monitor.stats().accepted() == 1);
             monitor.close();
 
             JsonNode record = get(url, "/monitor/requests").at("/data/0");
-            FrameworkContract.assertHas(record, "{'endpoint':'/orders/:id', 'request_bytes':9, 'response_bytes':6}");
+            MiddlewareContract.assertHas(record, "{'endpoint':'/orders/:id', 'request_bytes':9, 'response_bytes':6}");
             assertThat(record.at("/geo/country").asText()).isEqualTo("DE");
-            Receiver.SOON.until(() -> !get(url, "/replay").path("data").isEmpty());
+            FakeIngestServer.SOON.until(() -> !get(url, "/replay").path("data").isEmpty());
             String snapshot = get(url, "/replay").at("/data/0/id").asText();
             assertThat(get(url, "/replay/" + snapshot).toString()).contains("two books", "thanks");
         } finally {
@@ -84,6 +84,6 @@ final class RealServerTest {
     }
 
     private static JsonNode get(String url, String path) throws Exception {
-        return Receiver.JSON.readTree(FrameworkContract.send(api(url, path)).body());
+        return FakeIngestServer.JSON.readTree(MiddlewareContract.send(api(url, path)).body());
     }
 }

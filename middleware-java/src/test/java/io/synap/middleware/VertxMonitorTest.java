@@ -13,7 +13,7 @@ import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
-final class VertxMonitorTest extends FrameworkContract {
+final class VertxMonitorTest extends MiddlewareContract {
     private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
     private final Semaphore ends = new Semaphore(0);
 

@@ -27,7 +27,7 @@ public final class MiniLmEncoder implements Encoder {
     private static final int DIMENSIONS = 384;
 
     private final OrtEnvironment environment;
-    private final WordPieces pieces;
+    private final WordPieceTokenizer pieces;
     private final OrtSession session;
 
     /** Fair, so that a question does not wait for the thread that encodes a whole project. */
@@ -35,9 +35,9 @@ public final class MiniLmEncoder implements Encoder {
 
     public MiniLmEncoder() throws IOException, OrtException, ReflectiveOperationException {
         try (InputStream tokenizer = resource("-tokenizer.json").openStream()) {
-            pieces = new WordPieces(tokenizer);
+            pieces = new WordPieceTokenizer(tokenizer);
         }
-        environment = OnnxLibrary.load();
+        environment = OnnxRuntimeLoader.load();
         URL model = resource(".onnx");
         // The file has 23 MB, which a small heap cannot spare.
         try (Arena arena = Arena.ofConfined();

@@ -19,7 +19,7 @@ class MiniLmEncoderTest {
         try (encoder) {
             byte[] question = encoder.encode("the disk is full");
 
-            assertThat(OnnxLibrary.unpackedFolder()).doesNotExist();
+            assertThat(OnnxRuntimeLoader.unpackedFolder()).doesNotExist();
             assertThat(encoder.similarity(question, question)).isEqualTo(1);
             assertThat(encoder.similarity(question, encoder.encode("no space left on device")))
                     .isGreaterThan(0.3);
@@ -34,13 +34,13 @@ class MiniLmEncoderTest {
     void tokensAreThoseOfBert() throws IOException {
         try (InputStream in =
                 Objects.requireNonNull(getClass().getResourceAsStream("/all-minilm-l6-v2-q-tokenizer.json"))) {
-            WordPieces pieces = new WordPieces(in);
+            WordPieceTokenizer pieces = new WordPieceTokenizer(in);
 
             assertThat(pieces.encode("Héllo, World!")).containsExactly(101, 7592, 1010, 2088, 999, 102);
             assertThat(pieces.encode("embeddings")).containsExactly(101, 7861, 8270, 4667, 2015, 102);
             assertThat(pieces.encode("x".repeat(101) + " 🙂")).containsExactly(101, 100, 100, 102);
             assertThat(pieces.encode("embeddings ".repeat(100)))
-                    .hasSize(WordPieces.TOKENS_MAX)
+                    .hasSize(WordPieceTokenizer.TOKENS_MAX)
                     .endsWith(102);
         }
     }

@@ -3,7 +3,7 @@ package io.synap.replication;
 import io.synap.replication.damage.NewerFormatException;
 import io.synap.replication.files.FileErrors;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.InUseException;
+import io.synap.replication.files.FileLockedException;
 import io.synap.replication.snapshot.ManifestFile;
 import java.io.Closeable;
 import java.io.IOException;
@@ -60,7 +60,7 @@ public final class DataDirectory {
      */
     public static Closeable lock(Path directory, FileStore files) throws IOException {
         try {
-            return files.lock(directory.resolve(Persistence.LOCK));
+            return files.lock(directory.resolve(NodePersistence.LOCK));
         } catch (IOException e) {
             throw explained(directory, files, e);
         }
@@ -88,12 +88,12 @@ public final class DataDirectory {
                 ? Path.of(named.getFile()).toAbsolutePath().normalize()
                 : folder;
         String text = null;
-        if (failure instanceof InUseException) {
+        if (failure instanceof FileLockedException) {
             text = """
                 %s is in use by another server, or by doctor, backup or restore.
                 Stop that process, whose id is in %s, %s
                 Deleting files there does not free the folder.\
-                """.formatted(folder, folder.resolve(Persistence.LOCK), OTHERWISE);
+                """.formatted(folder, folder.resolve(NodePersistence.LOCK), OTHERWISE);
         } else if (failure instanceof AccessDeniedException) {
             text = "the user %s may not read or write %s.\nChange its owner or its permissions, %s"
                     .formatted(System.getProperty("user.name"), existing(file, files), OTHERWISE);

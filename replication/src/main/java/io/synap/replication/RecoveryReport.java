@@ -1,6 +1,6 @@
 package io.synap.replication;
 
-import io.synap.replication.history.History;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.LogEnding;
 import io.synap.replication.snapshot.SnapshotInfo;
@@ -21,7 +21,7 @@ public record RecoveryReport(
         long replayedBytes,
         LogEnding ending,
         SequenceVector sequences,
-        History history,
+        ReplicationHistory history,
         long durationMillis) {
     /** A description in one line. */
     public String describe() {

@@ -1,5 +1,5 @@
 /**
- * Keeps the state on disk and on other servers. Start with {@link io.synap.replication.Persistence};
+ * Keeps the state on disk and on other servers. Start with {@link io.synap.replication.NodePersistence};
  * {@code StartupRecovery} loads a snapshot and replays the log at the start.
  */
 @NullMarked

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.replication.backup.Backup;
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.backup.Restore;
-import io.synap.replication.clock.KeptTime;
-import io.synap.replication.doctor.Doctor;
-import io.synap.replication.files.SimulatedFiles;
-import io.synap.replication.history.History;
+import io.synap.replication.clock.PersistedClock;
+import io.synap.replication.doctor.DataDirectoryDoctor;
+import io.synap.replication.files.SimulatedFileStore;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.FsyncPolicy;
@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class BackupTest {
     private static final Path TARGET = Path.of("/backup");
     private static final Path RESTORED = Path.of("/restored");
-    private final SimulatedFiles files = new SimulatedFiles();
+    private final SimulatedFileStore files = new SimulatedFileStore();
 
     private BackupReport restore() throws IOException {
         return Restore.restore(TARGET, RESTORED, files, Clock.systemUTC(), new Random(5));
@@ -37,7 +37,7 @@ final class BackupTest {
 
     @Test
     void aBackupOfARunningServerIsRestoredAsABranch() throws IOException {
-        History original;
+        ReplicationHistory original;
         try (TestNode node = new TestNode(files, FsyncPolicy.EVERYSEC, 1)) {
             for (int i = 0; i < 100; i++) {
                 node.setBoth(i % 4, 9, "key" + i, new byte[200]);
@@ -74,7 +74,7 @@ final class BackupTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void eachServerStartedWithABackupHasASeparateHistory(boolean running) throws IOException {
-        History original;
+        ReplicationHistory original;
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "a", new byte[200]);
             original = node.persistence().history();
@@ -88,7 +88,7 @@ final class BackupTest {
         Set<HistoryId> ids = new HashSet<>(Set.of(original.id(), HistoryId.NONE));
         for (int seed = 2; seed < 4; seed++) {
             try (TestNode node = new TestNode(TARGET, files.copy(), TestNode.options(FsyncPolicy.OS), seed)) {
-                History started = node.persistence().history();
+                ReplicationHistory started = node.persistence().history();
                 assertThat(ids.add(started.id())).isTrue();
                 SequenceVector copied = node.persistence().recovery().sequences();
                 assertThat(node.persistence().manifest().manifest().continues(original.id(), copied))
@@ -99,16 +99,16 @@ final class BackupTest {
 
     @Test
     void backupsContainTheTimeOfTheState() throws IOException {
-        KeptTime time = new KeptTime("boot", 70, -30);
+        PersistedClock time = new PersistedClock("boot", 70, -30);
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             time.write(files, TestNode.DIRECTORY);
             node.set(1, "a", new byte[200]);
             Backup.create(node.persistence(), files, TARGET);
         }
         restore();
-        assertThat(KeptTime.read(files, RESTORED)).isEqualTo(time);
-        files.flip(RESTORED.resolve(KeptTime.NAME), 20);
-        assertThat(KeptTime.read(files, RESTORED)).isEqualTo(KeptTime.NONE);
+        assertThat(PersistedClock.read(files, RESTORED)).isEqualTo(time);
+        files.flip(RESTORED.resolve(PersistedClock.NAME), 20);
+        assertThat(PersistedClock.read(files, RESTORED)).isEqualTo(PersistedClock.NONE);
     }
 
     @Test
@@ -132,7 +132,7 @@ final class BackupTest {
         files.fillUpFor(log::equals);
         assertThatThrownBy(() -> Backup.create(TestNode.DIRECTORY, files, TARGET))
                 .hasMessageContaining("No space left");
-        Doctor doctor = new Doctor(files, Clock.systemUTC(), new Random(1));
+        DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
         for (ThrowingCallable use : List.<ThrowingCallable>of(
                 () -> new TestNode(TARGET, files, TestNode.options(FsyncPolicy.OS), 2),
                 () -> doctor.examine(TARGET),

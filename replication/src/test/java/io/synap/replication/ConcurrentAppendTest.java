@@ -2,7 +2,7 @@ package io.synap.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.replication.files.DiskFiles;
+import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,14 +28,14 @@ final class ConcurrentAppendTest {
     @EnumSource(FsyncPolicy.class)
     void theOperationsOfEachThreadAreInOrder(FsyncPolicy policy) throws Exception {
         List<String> expected = new ArrayList<>();
-        try (TestNode node = new TestNode(directory, new DiskFiles(), TestNode.options(policy), 1)) {
+        try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(policy), 1)) {
             runThreads(node);
             node.persistence().snapshots().snapshotNow().join();
             for (int shard = 0; shard < THREADS * 2; shard++) {
                 expected.add(node.state().content(shard));
             }
         }
-        try (TestNode node = new TestNode(directory, new DiskFiles(), TestNode.options(policy), 2)) {
+        try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(policy), 2)) {
             for (int shard = 0; shard < THREADS * 2; shard++) {
                 assertThat(node.state().content(shard)).isEqualTo(expected.get(shard));
             }
@@ -49,7 +49,7 @@ final class ConcurrentAppendTest {
         for (int thread = 0; thread < THREADS; thread++) {
             int own = thread;
             Thread.ofPlatform().start(() -> {
-                try (Appender appender = new Appender(node)) {
+                try (TestLogAppender appender = new TestLogAppender(node)) {
                     for (int i = 0; i < OPERATIONS; i++) {
                         int shard = own * 2 + i % 2;
                         int length = i % 500 == 0 ? 3000 : i % 100;

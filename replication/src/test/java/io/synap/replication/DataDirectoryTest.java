@@ -3,8 +3,8 @@ package io.synap.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.replication.doctor.Doctor;
-import io.synap.replication.files.DiskFiles;
+import io.synap.replication.doctor.DataDirectoryDoctor;
+import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Which process may use a directory, and the messages of a refused start. */
 final class DataDirectoryTest {
-    private final DiskFiles files = new DiskFiles();
+    private final DiskFileStore files = new DiskFileStore();
 
     @TempDir
     private Path folder;
@@ -34,7 +34,7 @@ final class DataDirectoryTest {
     @EnabledOnOs(OS.LINUX)
     void aRefusedSecondStartKeepsTheLockOfTheFirst() throws IOException {
         TestNode node = start(folder);
-        Object file = Files.getAttribute(folder.resolve(Persistence.LOCK), "unix:ino");
+        Object file = Files.getAttribute(folder.resolve(NodePersistence.LOCK), "unix:ino");
         assertThatThrownBy(() -> start(folder)).isInstanceOf(StartRefusedException.class);
         // This is what other processes see. This process cannot test the lock, because that would be another start.
         assertThat(Files.readAllLines(Path.of("/proc/locks")))
@@ -61,7 +61,7 @@ final class DataDirectoryTest {
             }
         }
         assertThat(files.list(folder)).containsAll(others);
-        assertThat(new Doctor(files, Clock.systemUTC(), new Random(1))
+        assertThat(new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1))
                         .examine(folder)
                         .isDamaged())
                 .isFalse();
@@ -75,13 +75,13 @@ final class DataDirectoryTest {
         try (TestNode node = start(data)) {
             assertThat(node.persistence().directory()).isEqualTo(data);
             Files.createSymbolicLink(link, data);
-            Files.delete(data.resolve(Persistence.LOCK));
+            Files.delete(data.resolve(NodePersistence.LOCK));
             assertThatThrownBy(() -> start(link))
                     .isInstanceOfSatisfying(
                             StartRefusedException.class,
                             refused -> assertThat(refused.isDamage()).isFalse())
                     .hasMessageContaining(link + " is in use by another server");
-            Doctor doctor = new Doctor(files, Clock.systemUTC(), new Random(1));
+            DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
             assertThatThrownBy(() -> doctor.repair(data)).hasMessageContaining("in use by another server");
         }
     }
@@ -107,7 +107,7 @@ final class DataDirectoryTest {
     void aDeletedSegmentEndsTheLogWithoutAnyWrite() throws IOException {
         TestNode node = start(folder.resolve("data"));
         Files.delete(folder.resolve("data/log-0000000000000001.segment"));
-        Conditions.awaitTrue(node.log()::failed);
+        AwaitConditions.awaitTrue(node.log()::failed);
         node.abandon();
     }
 
@@ -116,14 +116,14 @@ final class DataDirectoryTest {
     void aFolderAboveThatIsRenamedEndsTheLogToo() throws IOException {
         TestNode node = start(folder.resolve("above/data"));
         Files.move(folder.resolve("above"), folder.resolve("renamed"));
-        Conditions.awaitTrue(node.log()::failed);
+        AwaitConditions.awaitTrue(node.log()::failed);
         node.abandon();
     }
 
     @Test
     void theErrorNamesAMissingFolder() {
         Path absent = folder.resolve("absent");
-        Doctor doctor = new Doctor(files, Clock.systemUTC(), new Random(1));
+        DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
         assertThatThrownBy(() -> doctor.examine(absent)).hasMessageStartingWith("there is no " + absent + ".\n");
         assertThat(absent).doesNotExist();
     }
@@ -146,7 +146,7 @@ final class DataDirectoryTest {
                         StartRefusedException.class,
                         refused -> assertThat(refused.isDamage()).isFalse())
                 .hasMessageContaining("was written by a later version of Synap");
-        Doctor doctor = new Doctor(files, Clock.systemUTC(), new Random(1));
+        DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
         assertThatThrownBy(() -> doctor.repair(folder)).hasMessageContaining("later version");
     }
 

@@ -2,8 +2,8 @@ package io.synap.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.replication.copy.IncomingCopy;
-import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.copy.FullSyncReceiver;
+import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.snapshot.SnapshotInfo;
 import java.io.IOException;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class IncomingCopyTest {
     @Test
     void aCrashInTheMiddleLeavesThePresentData() throws IOException {
-        SimulatedFiles files = new SimulatedFiles();
+        SimulatedFileStore files = new SimulatedFileStore();
         SnapshotInfo announced;
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "key", new byte[1]);
@@ -22,7 +22,7 @@ final class IncomingCopyTest {
         }
 
         // It stays open, as that of a process that was killed.
-        try (IncomingCopy copy = new IncomingCopy(files, TestNode.DIRECTORY, announced)) {
+        try (FullSyncReceiver copy = new FullSyncReceiver(files, TestNode.DIRECTORY, announced)) {
             copy.write(new byte[10], 0, 10);
 
             try (TestNode node = new TestNode(files, FsyncPolicy.OS, 2)) {

@@ -2,11 +2,11 @@ package io.synap.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 import io.synap.replication.backup.Backup;
 import io.synap.replication.backup.Restore;
-import io.synap.replication.doctor.Doctor;
-import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.doctor.DataDirectoryDoctor;
+import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.SegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
@@ -27,17 +27,17 @@ final class InterruptedRepairTest {
 
     /** An operation on a stopped server's files. */
     private interface Work {
-        void on(SimulatedFiles files) throws IOException;
+        void on(SimulatedFileStore files) throws IOException;
     }
 
     @Test
     void anInterruptedRepairCanBeRepeated() {
-        Seeds.run(10, seed -> {
+        SeededTestRunner.run(10, seed -> {
             Random random = new Random(seed);
             try {
-                SimulatedFiles files = used(random);
+                SimulatedFileStore files = used(random);
                 String damage = damage(files, random);
-                Work repair = each -> new Doctor(each, Clock.systemUTC(), new Random(seed)).repair(DIRECTORY);
+                Work repair = each -> new DataDirectoryDoctor(each, Clock.systemUTC(), new Random(seed)).repair(DIRECTORY);
                 cutAtEveryStep(files, repair, damage);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
@@ -48,9 +48,9 @@ final class InterruptedRepairTest {
     @Test
     void anInterruptedRestoreCanBeRepeated() {
         Path backup = Path.of("/backup");
-        Seeds.run(10, seed -> {
+        SeededTestRunner.run(10, seed -> {
             try {
-                SimulatedFiles files = used(new Random(seed));
+                SimulatedFileStore files = used(new Random(seed));
                 Backup.create(DIRECTORY, files, backup);
                 for (String name : files.list(DIRECTORY)) {
                     files.delete(DIRECTORY.resolve(name));
@@ -71,8 +71,8 @@ final class InterruptedRepairTest {
     }
 
     /** A directory that servers have used; the last one was closed or killed. */
-    private static SimulatedFiles used(Random random) throws IOException {
-        SimulatedFiles files = new SimulatedFiles();
+    private static SimulatedFileStore used(Random random) throws IOException {
+        SimulatedFileStore files = new SimulatedFileStore();
         for (int life = 1 + random.nextInt(3); life > 0; life--) {
             TestNode node = new TestNode(files, FsyncPolicy.EVERYSEC, random.nextLong());
             for (int step = random.nextInt(60); step > 0; step--) {
@@ -92,9 +92,9 @@ final class InterruptedRepairTest {
     }
 
     /** Deletes or changes a file; returns a description. */
-    private static String damage(SimulatedFiles files, Random random) throws IOException {
+    private static String damage(SimulatedFileStore files, Random random) throws IOException {
         List<String> names = files.list(DIRECTORY).stream()
-                .filter(name -> !name.equals(Persistence.LOCK))
+                .filter(name -> !name.equals(NodePersistence.LOCK))
                 .toList();
         String name = names.get(random.nextInt(names.size()));
         Path victim = DIRECTORY.resolve(name);
@@ -113,13 +113,13 @@ final class InterruptedRepairTest {
         return kind == 1 ? name + " deleted" : "the log deleted";
     }
 
-    private static void cutAtEveryStep(SimulatedFiles before, Work work, String what) throws IOException {
-        SimulatedFiles whole = before.copy();
+    private static void cutAtEveryStep(SimulatedFileStore before, Work work, String what) throws IOException {
+        SimulatedFileStore whole = before.copy();
         work.on(whole);
         String expected = content(whole);
         boolean finished = false;
         for (int cut = 0; !finished; cut++) {
-            SimulatedFiles files = before.copy();
+            SimulatedFileStore files = before.copy();
             files.cutPowerAfter(cut);
             try {
                 work.on(files);
@@ -133,10 +133,10 @@ final class InterruptedRepairTest {
         }
     }
 
-    private static String content(SimulatedFiles files) throws IOException {
+    private static String content(SimulatedFileStore files) throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.EVERYSEC, 5)) {
             StringBuilder all = new StringBuilder();
-            for (int shard = 0; shard < Slots.SHARDS; shard++) {
+            for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
                 all.append(node.state().content(shard)).append('\n');
             }
             return all.toString();

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.replication.damage.DamagedException;
-import io.synap.replication.files.DiskFiles;
+import io.synap.replication.damage.CorruptDataException;
+import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogFollower;
+import io.synap.replication.log.OperationLogTailer;
 import io.synap.replication.log.LogTrimmedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -40,7 +40,7 @@ final class LogFollowerTest {
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
     void everyOperationIsReadOnceInItsOrder(FsyncPolicy policy) {
-        Seeds.run(3, seed -> {
+        SeededTestRunner.run(3, seed -> {
             try {
                 follow(policy, new Random(seed), directory.resolve(policy.name() + seed));
             } catch (IOException e) {
@@ -52,8 +52,8 @@ final class LogFollowerTest {
     private static void follow(FsyncPolicy policy, Random random, Path folder) throws IOException {
         List<Seen> appended = new ArrayList<>();
         List<Seen> read = new ArrayList<>();
-        try (TestNode node = new TestNode(folder, new DiskFiles(), TestNode.options(policy), 1)) {
-            LogFollower follower = node.log().follow(SequenceVector.ZERO);
+        try (TestNode node = new TestNode(folder, new DiskFileStore(), TestNode.options(policy), 1)) {
+            OperationLogTailer follower = node.log().follow(SequenceVector.ZERO);
             for (int i = 0; i < 3_000; i++) {
                 long position = append(node, random, i, appended);
                 if (random.nextInt(800) == 0) {
@@ -76,7 +76,7 @@ final class LogFollowerTest {
             }
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
             // Segments are deleted after a snapshot has ended, so that can still overtake the follower.
-            for (LogFollower before = null; !follower.equals(before); ) {
+            for (OperationLogTailer before = null; !follower.equals(before); ) {
                 before = follower;
                 follower = drain(node, follower, Integer.MAX_VALUE, appended, read);
             }
@@ -100,8 +100,8 @@ final class LogFollowerTest {
         return node.set(shard, key, value);
     }
 
-    private static LogFollower drain(
-            TestNode node, LogFollower follower, int most, List<Seen> appended, List<Seen> read) throws IOException {
+    private static OperationLogTailer drain(
+            TestNode node, OperationLogTailer follower, int most, List<Seen> appended, List<Seen> read) throws IOException {
         try {
             for (int i = 0; i < most && follower.next(node.log().readableEnd()); i++) {
                 read.add(seen(follower));
@@ -115,12 +115,12 @@ final class LogFollowerTest {
         }
     }
 
-    private static Seen seen(LogFollower follower) {
+    private static Seen seen(OperationLogTailer follower) {
         KvOperation.Set set = (KvOperation.Set) OperationCodec.decode(follower.operation());
         return new Seen(follower.shard(), follower.sequence(), set.key().toString());
     }
 
-    private static LogFollower reopen(TestNode node, SequenceVector place) throws IOException {
+    private static OperationLogTailer reopen(TestNode node, SequenceVector place) throws IOException {
         try {
             return node.log().follow(place);
         } catch (LogTrimmedException gone) {
@@ -150,7 +150,7 @@ final class LogFollowerTest {
     void fromAnyPointOnItReadsExactlyWhatFollows() throws IOException {
         Random random = new Random(7);
         List<Seen> appended = new ArrayList<>();
-        try (TestNode node = new TestNode(directory, new DiskFiles(), TestNode.options(FsyncPolicy.OS), 1)) {
+        try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
             List<SequenceVector> places = new ArrayList<>();
             List<Integer> counts = new ArrayList<>();
             for (int i = 0; i < 1_500; i++) {
@@ -162,7 +162,7 @@ final class LogFollowerTest {
             }
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
             for (int i = 0; i < places.size(); i++) {
-                try (LogFollower follower = node.log().follow(places.get(i))) {
+                try (OperationLogTailer follower = node.log().follow(places.get(i))) {
                     List<Seen> read = new ArrayList<>();
                     drain(node, follower, Integer.MAX_VALUE, appended, read);
                     assertThat(inOrderOf(read)).isEqualTo(inOrderOf(appended.subList(counts.get(i), appended.size())));
@@ -183,12 +183,12 @@ final class LogFollowerTest {
 
     @Test
     void readingTrimmedOperationsFails() throws IOException {
-        try (TestNode node = new TestNode(directory, new DiskFiles(), TestNode.options(FsyncPolicy.OS), 1)) {
+        try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
             for (int i = 0; i < 300; i++) {
                 node.set(1, "key" + i, new byte[200]);
             }
             // Opened but not read: the first segment is deleted meanwhile.
-            try (LogFollower unread = node.log().follow(SequenceVector.ZERO)) {
+            try (OperationLogTailer unread = node.log().follow(SequenceVector.ZERO)) {
                 node.persistence().snapshots().snapshotNow().join();
                 node.persistence().snapshots().snapshotNow().join();
                 assertThatThrownBy(() -> node.log().follow(SequenceVector.ZERO))
@@ -204,10 +204,10 @@ final class LogFollowerTest {
 
     @Test
     void anOpenSegmentIsReadToItsEndThoughItIsDeleted() throws IOException {
-        try (TestNode node = new TestNode(directory, new DiskFiles(), TestNode.options(FsyncPolicy.OS), 1)) {
+        try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
             node.set(1, "first", new byte[200]);
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
-            try (LogFollower follower = node.log().follow(SequenceVector.ZERO)) {
+            try (OperationLogTailer follower = node.log().follow(SequenceVector.ZERO)) {
                 assertThat(follower.next(node.log().readableEnd())).isTrue();
                 for (int i = 0; i < 300; i++) {
                     node.set(1, "key" + i, new byte[200]);
@@ -229,8 +229,8 @@ final class LogFollowerTest {
 
     @Test
     void followersAreNotifiedOfNewOperations() throws Exception {
-        try (TestNode node = new TestNode(directory, new DiskFiles(), TestNode.options(FsyncPolicy.EVERYSEC), 1);
-                LogFollower follower = node.log().follow(SequenceVector.ZERO)) {
+        try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.EVERYSEC), 1);
+                OperationLogTailer follower = node.log().follow(SequenceVector.ZERO)) {
             Semaphore told = new Semaphore(0);
             Runnable action = told::release;
             node.log().onReadable(action);
@@ -246,7 +246,7 @@ final class LogFollowerTest {
 
     @Test
     void damageEndsTheFollowerAndNotTheLog() throws IOException {
-        try (TestNode node = new TestNode(directory, new DiskFiles(), TestNode.options(FsyncPolicy.OS), 1)) {
+        try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
             for (int i = 0; i < 100; i++) {
                 node.set(1, "key" + i, new byte[200]);
             }
@@ -255,13 +255,13 @@ final class LogFollowerTest {
             byte[] content = Files.readAllBytes(first);
             content[content.length / 2] ^= 1;
             Files.write(first, content);
-            try (LogFollower follower = node.log().follow(SequenceVector.ZERO)) {
+            try (OperationLogTailer follower = node.log().follow(SequenceVector.ZERO)) {
                 assertThatThrownBy(() -> {
                             while (follower.next(node.log().readableEnd())) {
                                 assertThat(follower.shard()).isEqualTo(1);
                             }
                         })
-                        .isInstanceOf(DamagedException.class);
+                        .isInstanceOf(CorruptDataException.class);
             }
             node.set(1, "continues", new byte[1]);
             assertThat(node.awaitSynced(node.log().appended())).isTrue();

@@ -2,12 +2,12 @@ package io.synap.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 import io.synap.replication.backup.Backup;
 import io.synap.replication.backup.Restore;
-import io.synap.replication.doctor.Doctor;
-import io.synap.replication.doctor.Examination;
-import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.doctor.DataDirectoryDoctor;
+import io.synap.replication.doctor.IntegrityReport;
+import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotOptions;
@@ -35,7 +35,7 @@ final class PowerCutTest {
         private final List<long[]> pairs = new ArrayList<>();
 
         Witness() {
-            String empty = new FakeState().content(0);
+            String empty = new FakeStateMachine().content(0);
             for (int shard = 0; shard < SHARDS_USED; shard++) {
                 states.add(new ArrayList<>(List.of(empty)));
             }
@@ -60,7 +60,7 @@ final class PowerCutTest {
                 assertThat(node.state().content(shard)).isEqualTo(seen.get(sequence));
                 seen.subList(sequence + 1, seen.size()).clear();
             }
-            for (int shard = SHARDS_USED; shard < Slots.SHARDS; shard++) {
+            for (int shard = SHARDS_USED; shard < HashSlots.SHARDS; shard++) {
                 assertThat(node.state().operations(shard)).isZero();
             }
             for (long[] pair : pairs) {
@@ -74,7 +74,7 @@ final class PowerCutTest {
 
     /** A server with all its restarts, and its current directory. */
     private static final class Server {
-        private final SimulatedFiles files = new SimulatedFiles();
+        private final SimulatedFileStore files = new SimulatedFileStore();
         private final FsyncPolicy policy;
         private final Random random;
         private Path directory = TestNode.DIRECTORY;
@@ -119,7 +119,7 @@ final class PowerCutTest {
             switch (random.nextInt(6)) {
                 case 0 ->
                     untilDone(() -> {
-                        Examination examination = new Doctor(files, Clock.systemUTC(), random).repair(directory);
+                        IntegrityReport examination = new DataDirectoryDoctor(files, Clock.systemUTC(), random).repair(directory);
                         assertThat(examination.isDamaged())
                                 .as(examination.describe())
                                 .isFalse();
@@ -172,20 +172,20 @@ final class PowerCutTest {
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
     void syncedDataSurvivesPowerCuts(FsyncPolicy policy) {
-        Seeds.run(15, seed -> live(policy, seed));
+        SeededTestRunner.run(15, seed -> live(policy, seed));
     }
 
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
     @Tag("nightly")
     void syncedDataSurvivesManyPowerCuts(FsyncPolicy policy) {
-        Seeds.run(300, seed -> live(policy, seed));
+        SeededTestRunner.run(300, seed -> live(policy, seed));
     }
 
     private static void live(FsyncPolicy policy, long seed) {
         Random random = new Random(seed);
         Server server = new Server(policy, random);
-        SimulatedFiles files = server.files;
+        SimulatedFileStore files = server.files;
         Witness witness = new Witness();
         try {
             for (int life = 0; life < 6; life++) {
@@ -255,7 +255,7 @@ final class PowerCutTest {
         return position;
     }
 
-    private static void end(TestNode node, SimulatedFiles files, Witness witness, boolean cut, Random random)
+    private static void end(TestNode node, SimulatedFileStore files, Witness witness, boolean cut, Random random)
             throws IOException {
         if (cut) {
             files.cutPower();
@@ -285,10 +285,10 @@ final class PowerCutTest {
     void anInterruptedCloseNeverPreventsTheNextStart() throws IOException {
         Random random = new Random(7);
         for (int seed = 0; seed < 60; seed++) {
-            SimulatedFiles files = new SimulatedFiles();
+            SimulatedFileStore files = new SimulatedFileStore();
             TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, seed);
             node.awaitSynced(node.set(3, "a", new byte[369]));
-            Conditions.awaitTrue(() -> node.log().storedEnd().isAfter(node.log().storedSynced()));
+            AwaitConditions.awaitTrue(() -> node.log().storedEnd().isAfter(node.log().storedSynced()));
             files.cutPowerAfter(seed % 4);
             node.abandon();
             files.restorePower(new Random(random.nextLong()));
@@ -300,7 +300,7 @@ final class PowerCutTest {
 
     @Test
     void everythingIsThereAfterAClose() throws IOException {
-        SimulatedFiles files = new SimulatedFiles();
+        SimulatedFileStore files = new SimulatedFileStore();
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             assertThat(node.persistence().recovery().describe())
                     .contains("nothing to recover")

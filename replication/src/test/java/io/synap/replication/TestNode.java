@@ -19,8 +19,8 @@ import java.util.concurrent.CountDownLatch;
 public final class TestNode implements AutoCloseable {
     public static final Path DIRECTORY = Path.of("/data");
 
-    private final FakeState state = new FakeState();
-    private final Persistence persistence;
+    private final FakeStateMachine state = new FakeStateMachine();
+    private final NodePersistence persistence;
     private final RecordBuilder builder = new RecordBuilder();
     private final NativeBuffer buffer;
     private long time = 1_000_000;
@@ -35,7 +35,7 @@ public final class TestNode implements AutoCloseable {
 
     public TestNode(Path directory, FileStore files, PersistenceOptions options, Clock clock, long seed)
             throws IOException {
-        persistence = Persistence.open(directory, options, files, state, clock, new Random(seed));
+        persistence = NodePersistence.open(directory, options, files, state, clock, new Random(seed));
         // Allocated last, because a node whose constructor fails is never closed.
         buffer = new NativeBuffer(64 << 10);
     }
@@ -49,11 +49,11 @@ public final class TestNode implements AutoCloseable {
         return new PersistenceOptions(new LogOptions(policy, 16 << 10, 1 << 10, 4, 32 << 10, 8 << 10, 3), snapshots, 2);
     }
 
-    public FakeState state() {
+    public FakeStateMachine state() {
         return state;
     }
 
-    public Persistence persistence() {
+    public NodePersistence persistence() {
         return persistence;
     }
 
@@ -69,13 +69,13 @@ public final class TestNode implements AutoCloseable {
     /** Sets a key; returns the log position that must be synced for durability. */
     public long set(int shard, String key, byte[] value) {
         awaitRoom(value.length + 100);
-        KvOperation.Set set = Operations.set(key, value);
+        KvOperation.Set set = TestOperations.set(key, value);
         int length = OperationCodec.encode(set, buffer.address());
         synchronized (state.lock(shard)) {
             long sequence = state.sequence(shard) + 1;
             state.replay(shard, sequence, ++time, buffer.address());
             long position = log().append(shard, sequence, time, buffer.address(), length);
-            log().nudge();
+            log().endBatch();
             return position;
         }
     }
@@ -83,7 +83,7 @@ public final class TestNode implements AutoCloseable {
     /** Sets a key in two shards atomically. */
     public long setBoth(int first, int second, String key, byte[] value) {
         awaitRoom(2L * value.length + 200);
-        KvOperation.Set set = Operations.set(key, value);
+        KvOperation.Set set = TestOperations.set(key, value);
         int length = OperationCodec.encode(set, buffer.address());
         builder.begin(++time);
         // As in the server: a snapshot must not see an operation before the log has it.
@@ -95,19 +95,19 @@ public final class TestNode implements AutoCloseable {
                     builder.add(shard, sequence, buffer.address(), length);
                 }
                 long position = log().append(builder);
-                log().nudge();
+                log().endBatch();
                 return position;
             }
         }
     }
 
     private void awaitRoom(long bytes) {
-        while (!log().hasRoom(bytes)) {
+        while (!log().hasCapacity(bytes)) {
             if (log().failed()) {
                 throw new IllegalStateException("the log failed", log().failure());
             }
             CountDownLatch room = new CountDownLatch(1);
-            log().whenRoom(room::countDown);
+            log().whenCapacity(room::countDown);
             await(room);
         }
     }

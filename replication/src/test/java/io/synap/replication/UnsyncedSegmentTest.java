@@ -1,13 +1,13 @@
 package io.synap.replication;
 
-import static io.synap.replication.Conditions.awaitTrue;
+import static io.synap.replication.AwaitConditions.awaitTrue;
 import static io.synap.replication.TestNode.DIRECTORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.replication.backup.Backup;
-import io.synap.replication.doctor.Doctor;
-import io.synap.replication.doctor.Examination;
-import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.doctor.DataDirectoryDoctor;
+import io.synap.replication.doctor.IntegrityReport;
+import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.SegmentNames;
 import java.io.IOException;
@@ -25,7 +25,7 @@ final class UnsyncedSegmentTest {
     @Test
     void aTornMarkInThePreviousSegmentIsRemoved() throws IOException {
         for (int cut = 0; cut < POWER_CUTS; cut++) {
-            SimulatedFiles files = new SimulatedFiles();
+            SimulatedFileStore files = new SimulatedFileStore();
             TestNode node = stepped(files);
             // With this size, the next mark lies in two sectors.
             node.set(3, "a", new byte[369]);
@@ -41,7 +41,7 @@ final class UnsyncedSegmentTest {
     @Test
     void thePreviousSegmentIsNotTrimmed() throws IOException {
         for (int cut = 0; cut < POWER_CUTS; cut++) {
-            SimulatedFiles files = new SimulatedFiles();
+            SimulatedFileStore files = new SimulatedFileStore();
             TestNode node = stepped(files);
             node.set(3, "a", new byte[1]);
             snapshot(node);
@@ -55,7 +55,7 @@ final class UnsyncedSegmentTest {
 
     @Test
     void damageInThePreviousSegmentDoesNotPreventTheStart() throws IOException {
-        SimulatedFiles files = new SimulatedFiles();
+        SimulatedFileStore files = new SimulatedFileStore();
         TestNode node = stepped(files);
         node.set(3, "a", new byte[1_000]);
         snapshot(node);
@@ -74,7 +74,7 @@ final class UnsyncedSegmentTest {
 
     @Test
     void anOnlineBackupContainsThePreviousSegment() throws IOException {
-        SimulatedFiles files = new SimulatedFiles();
+        SimulatedFileStore files = new SimulatedFileStore();
         Path backup = Path.of("/backup");
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.awaitSynced(node.set(3, "a", new byte[1]));
@@ -87,7 +87,7 @@ final class UnsyncedSegmentTest {
         }
     }
 
-    private TestNode stepped(SimulatedFiles files) throws IOException {
+    private TestNode stepped(SimulatedFileStore files) throws IOException {
         PersistenceOptions usual = TestNode.options(FsyncPolicy.EVERYSEC);
         PersistenceOptions options = new PersistenceOptions(usual.log().inSteps(), usual.snapshots(), 1);
         return new TestNode(DIRECTORY, files, options, random.nextLong());
@@ -99,14 +99,14 @@ final class UnsyncedSegmentTest {
         assertThat(taken).isCompleted();
     }
 
-    private void assertSurvivesPowerCut(TestNode node, SimulatedFiles files) throws IOException {
+    private void assertSurvivesPowerCut(TestNode node, SimulatedFileStore files) throws IOException {
         files.cutPower();
         node.abandon();
         files.restorePower(random);
         try (TestNode after = stepped(files)) {
             assertThat(after.state().operations(3)).isOne();
         }
-        Examination examination = new Doctor(files, Clock.systemUTC(), random).examine(DIRECTORY);
+        IntegrityReport examination = new DataDirectoryDoctor(files, Clock.systemUTC(), random).examine(DIRECTORY);
         assertThat(examination.isDamaged()).as(examination.describe()).isFalse();
     }
 }

@@ -1,6 +1,6 @@
 package io.synap.server;
 
-import io.synap.server.cli.ServerProgram;
+import io.synap.server.cli.FastServerLauncher;
 import io.synap.server.cli.SynapCommand;
 
 /** The entry of the server program. */
@@ -8,7 +8,7 @@ public final class SynapMain {
     private SynapMain() {}
 
     public static void main(String[] arguments) {
-        ServerProgram.haltOnUncaughtError();
-        System.exit(ServerProgram.run(arguments).orElseGet(() -> SynapCommand.run(arguments)));
+        FastServerLauncher.haltOnUncaughtError();
+        System.exit(FastServerLauncher.run(arguments).orElseGet(() -> SynapCommand.run(arguments)));
     }
 }

@@ -1,12 +1,12 @@
 package io.synap.analysis.ai;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.command.Handler;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.LogCommand.Trait;
-import io.synap.analysis.command.Reply;
-import io.synap.analysis.command.Request;
-import io.synap.analysis.command.Right;
+import io.synap.analysis.command.LogCommandReply;
+import io.synap.analysis.command.LogCommandRequest;
+import io.synap.analysis.command.ProjectPermission;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The commands for the providers of a project, and for the breakers and the cache of this server. Thread-safe. */
-record AiCommands(Ai ai, Choices choices) {
+record AiCommands(AiGateway ai, AiProviderRegistry choices) {
     private record Shown(String project, List<String> providers, boolean isDefault, List<Offered> available) {}
 
     /** Without the address and the key. */
@@ -25,22 +25,22 @@ record AiCommands(Ai ai, Choices choices) {
     private static final String SHOWN = "project:string providers:array is_default:boolean available:array";
 
     private static final LogCommand GET = LogCommand.of(
-                    "logs.get_ai", Right.READ, "Shows the AI providers of a project.")
+                    "logs.get_ai", ProjectPermission.READ, "Shows the AI providers of a project.")
             .at("GET", PATH)
             .takes("project:string")
             .answers(SHOWN);
     private static final LogCommand SET = LogCommand.of(
-                    "logs.set_ai", Right.CONFIGURE, "Chooses the AI providers of a project, in their order.")
+                    "logs.set_ai", ProjectPermission.CONFIGURE, "Chooses the AI providers of a project, in their order.")
             .at("PUT", PATH)
             .takes("project:string providers?:array")
             .answers(SHOWN);
     private static final LogCommand RESET = LogCommand.of(
-                    "logs.reset_ai", Right.CONFIGURE, "Lets a project use the default AI providers of the server.")
+                    "logs.reset_ai", ProjectPermission.CONFIGURE, "Lets a project use the default AI providers of the server.")
             .at("DELETE", PATH)
             .takes("project:string")
             .answers(SHOWN);
     private static final LogCommand TEST = LogCommand.of(
-                    "logs.test_ai", Right.CONFIGURE, "Asks the AI providers of a project a question without logs.")
+                    "logs.test_ai", ProjectPermission.CONFIGURE, "Asks the AI providers of a project a question without logs.")
             .with(Trait.AI)
             .at("POST", PATH + "/test")
             .takes("project:string")
@@ -49,25 +49,25 @@ record AiCommands(Ai ai, Choices choices) {
 
     // What these change is on the heap of one server, so they do not count as writes.
     private static final LogCommand BREAKERS = LogCommand.of(
-                    "logs.list_breakers", Right.READ, "Shows the circuit breakers of the AI providers.")
+                    "logs.list_breakers", ProjectPermission.READ, "Shows the circuit breakers of the AI providers.")
             .with(Trait.ADMINISTERS)
             .at("GET", "/api/v1/circuit-breakers")
             .answers("breakers:array");
     private static final LogCommand RESET_BREAKERS = LogCommand.of(
-                    "logs.reset_breakers", Right.READ, "Closes the circuit breaker of one AI provider, or all.")
+                    "logs.reset_breakers", ProjectPermission.READ, "Closes the circuit breaker of one AI provider, or all.")
             .with(Trait.ADMINISTERS)
             .at("POST", "/api/v1/circuit-breakers/reset")
             .takes("provider?:string")
             .answers("breakers:array");
     private static final LogCommand CLEAR = LogCommand.of(
-                    "logs.clear_cache", Right.READ, "Removes all cached answers of AI providers.")
+                    "logs.clear_cache", ProjectPermission.READ, "Removes all cached answers of AI providers.")
             .with(Trait.ADMINISTERS)
             .at("POST", "/api/v1/cache/clear")
             .answers("cleared:integer");
 
     static final List<LogCommand> COMMANDS = List.of(GET, SET, RESET, TEST, BREAKERS, RESET_BREAKERS, CLEAR);
 
-    Map<LogCommand, Handler> handlers() {
+    Map<LogCommand, LogCommandHandler> handlers() {
         return Map.of(
                 GET, request -> shown(request.project()),
                 SET, request -> choose(request, Optional.of(order(request))),
@@ -75,56 +75,56 @@ record AiCommands(Ai ai, Choices choices) {
                 TEST, this::test,
                 BREAKERS, _ -> breakers(),
                 RESET_BREAKERS, this::resetBreakers,
-                CLEAR, _ -> Reply.of(Map.of("cleared", ai.cache().clear())));
+                CLEAR, _ -> LogCommandReply.of(Map.of("cleared", ai.cache().clear())));
     }
 
-    private static List<String> order(Request request) {
+    private static List<String> order(LogCommandRequest request) {
         JsonNode given = request.arguments().path("providers");
         if ((request.has("providers") && !given.isArray())
                 || !given.valueStream().allMatch(JsonNode::isTextual)) {
-            throw Request.invalid("providers must be a list of names, each with an optional :MODEL");
+            throw LogCommandRequest.invalid("providers must be a list of names, each with an optional :MODEL");
         }
         return given.valueStream().map(JsonNode::textValue).toList();
     }
 
-    private Reply choose(Request request, Optional<List<String>> order) {
+    private LogCommandReply choose(LogCommandRequest request, Optional<List<String>> order) {
         choices.set(request.project(), order);
         String chosen = String.join(",", choices.of(request.project()));
         request.caller().audit("ai.chosen", Map.of("project", request.project(), "providers", chosen));
         return shown(request.project());
     }
 
-    private Reply shown(String project) {
+    private LogCommandReply shown(String project) {
         List<Offered> available = choices.all().stream()
                 .map(each -> each.declared)
                 .map(each -> new Offered(each.name(), each.type().name().toLowerCase(Locale.ROOT), each.model()))
                 .toList();
-        return Reply.of(
+        return LogCommandReply.of(
                 new Shown(project, choices.of(project), choices.own(project).isEmpty(), available));
     }
 
-    private Reply test(Request request) throws IOException {
-        Ai.Options options = new Ai.Options(TEST_TOKENS, true, request.caller()::isGone);
-        return Reply.of(
-                ai.ask(request.project(), "", List.of(Ai.Message.user("Answer with the word OK.")), options, null));
+    private LogCommandReply test(LogCommandRequest request) throws IOException {
+        AiGateway.Options options = new AiGateway.Options(TEST_TOKENS, true, request.caller()::isGone);
+        return LogCommandReply.of(
+                ai.generate(request.project(), "", List.of(AiGateway.Message.user("Answer with the word OK.")), options, null));
     }
 
-    private Reply breakers() {
-        return Reply.of(Map.of(
+    private LogCommandReply breakers() {
+        return LogCommandReply.of(Map.of(
                 "breakers",
                 choices.all().stream().flatMap(each -> each.breakers().stream()).toList()));
     }
 
-    private Reply resetBreakers(Request request) {
-        List<Provider> named = choices.all().stream()
+    private LogCommandReply resetBreakers(LogCommandRequest request) {
+        List<AiProviderClient> named = choices.all().stream()
                 .filter(each -> request.text("provider", each.declared.name())
                         .split(":", 2)[0]
                         .equals(each.declared.name()))
                 .toList();
         if (named.isEmpty() && request.has("provider")) {
-            throw Request.invalid("the server has no provider with this name; leave it out to reset all breakers");
+            throw LogCommandRequest.invalid("the server has no provider with this name; leave it out to reset all breakers");
         }
-        named.forEach(Provider::resetBreakers);
+        named.forEach(AiProviderClient::resetBreakers);
         return breakers();
     }
 }

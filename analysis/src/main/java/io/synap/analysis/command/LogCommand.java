@@ -20,7 +20,7 @@ import java.util.Set;
  */
 public record LogCommand(
         String name,
-        Right right,
+        ProjectPermission right,
         String summary,
         List<Route> routes,
         String takes,
@@ -45,7 +45,7 @@ public record LogCommand(
 
     /** What sets a command apart from most. */
     public enum Trait {
-        /** Its routes can answer with a {@link Reply.Stream}. It runs on the threads for streams. */
+        /** Its routes can answer with a {@link LogCommandReply.Stream}. It runs on the threads for streams. */
         STREAMS,
         /** It can take seconds. It runs on the threads for slow commands, also if it streams. */
         SLOW,
@@ -69,7 +69,7 @@ public record LogCommand(
     /** The start of the paths that are about one project. */
     public static final String PROJECT = "/api/v1/projects/{project}";
 
-    public static LogCommand of(String name, Right right, String summary) {
+    public static LogCommand of(String name, ProjectPermission right, String summary) {
         return new LogCommand(name, right, summary, List.of(), "", "", false, Body.ARGUMENTS, 200, Set.of(), List.of());
     }
 

@@ -1,19 +1,19 @@
 package io.synap.analysis.correlation;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.anomaly.Calculations;
-import io.synap.analysis.anomaly.Sensitivity;
-import io.synap.analysis.command.Handler;
+import io.synap.analysis.anomaly.FullScanRunner;
+import io.synap.analysis.anomaly.AnomalySensitivity;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.Request;
-import io.synap.analysis.command.Right;
-import io.synap.analysis.correlation.Correlations.By;
-import io.synap.analysis.pattern.KnownPatterns;
-import io.synap.analysis.records.RecordQuery.Found;
-import io.synap.analysis.records.Selection;
-import io.synap.analysis.records.Selection.Progress;
-import io.synap.analysis.store.LogStore;
-import io.synap.analysis.upload.StoredFile;
+import io.synap.analysis.command.LogCommandRequest;
+import io.synap.analysis.command.ProjectPermission;
+import io.synap.analysis.correlation.CorrelationDetector.By;
+import io.synap.analysis.pattern.PatternLookup;
+import io.synap.analysis.records.LogRecordQuery.Found;
+import io.synap.analysis.records.FilteredRecordScan;
+import io.synap.analysis.records.FilteredRecordScan.Progress;
+import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.upload.UploadedFileMetadata;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -30,21 +30,21 @@ public final class CorrelationCommands {
             "projects?:array by?:string across?:boolean lag_ms?:integer support_min?:integer sensitivity?:string";
     private static final String ANSWERS = "correlations:array total:integer records:integer compared:integer";
 
-    private static final LogCommand FIND = Calculations.declare(LogCommand.of(
+    private static final LogCommand FIND = FullScanRunner.declare(LogCommand.of(
                     "logs.find_correlations",
-                    Right.READ,
+                    ProjectPermission.READ,
                     "Finds the patterns, sources or projects that follow each other.")
             .at("POST", LogCommand.PROJECT + "/correlations")
             .takes(TAKES)
             .answers(ANSWERS));
-    private static final LogCommand FIND_ERRORS = Calculations.declare(
-            LogCommand.of("logs.find_error_correlations", Right.READ, "Finds what comes before and after errors.")
+    private static final LogCommand FIND_ERRORS = FullScanRunner.declare(
+            LogCommand.of("logs.find_error_correlations", ProjectPermission.READ, "Finds what comes before and after errors.")
                     .at("GET", LogCommand.PROJECT + "/error-correlations")
                     .takes(TAKES)
                     .answers(ANSWERS));
-    private static final LogCommand MULTI_LOG = Calculations.declare(LogCommand.of(
+    private static final LogCommand MULTI_LOG = FullScanRunner.declare(LogCommand.of(
                     "logs.multi_log",
-                    Right.READ,
+                    ProjectPermission.READ,
                     "Puts several files or sources on one timeline, and compares their clocks.")
             .at("POST", LogCommand.PROJECT + "/multi-log")
             .takes("projects?:array reference?:string apply_skew?:boolean skew_max_ms?:integer id_attribute?:string"
@@ -53,15 +53,15 @@ public final class CorrelationCommands {
 
     public static final List<LogCommand> COMMANDS = List.of(FIND, FIND_ERRORS, MULTI_LOG);
 
-    private final LogStore store;
-    private final Calculations calculations;
+    private final LogProjectStore store;
+    private final FullScanRunner calculations;
 
-    public CorrelationCommands(LogStore store, Calculations calculations) {
+    public CorrelationCommands(LogProjectStore store, FullScanRunner calculations) {
         this.store = store;
         this.calculations = calculations;
     }
 
-    public Map<LogCommand, Handler> handlers() {
+    public Map<LogCommand, LogCommandHandler> handlers() {
         return Map.of(
                 FIND, calculations.handler((request, time) -> find(request, time, false)),
                 FIND_ERRORS, calculations.handler((request, time) -> find(request, time, true)),
@@ -69,21 +69,21 @@ public final class CorrelationCommands {
     }
 
     /** The project of the request and its further ones. The right is checked first, so that it hides whether one exists. */
-    private List<String> projects(Request request) {
-        List<String> further = Calculations.texts(request, "projects", PROJECTS_MAX);
-        further.forEach(each -> request.caller().require(Right.READ, LogStore.checkId("project", each)));
+    private List<String> projects(LogCommandRequest request) {
+        List<String> further = FullScanRunner.texts(request, "projects", PROJECTS_MAX);
+        further.forEach(each -> request.caller().require(ProjectPermission.READ, LogProjectStore.checkId("project", each)));
         return Stream.concat(Stream.of(request.project()), further.stream())
                 .distinct()
                 .map(each -> store.catalogue().project(each).id())
                 .toList();
     }
 
-    private boolean isBehind(Request request) {
-        return projects(request).stream().anyMatch(each -> Selection.isBehind(store, each));
+    private boolean isBehind(LogCommandRequest request) {
+        return projects(request).stream().anyMatch(each -> FilteredRecordScan.isBehind(store, each));
     }
 
     /** Each project gets an equal share of the time that is left. Returns whether all records were read. */
-    private boolean read(Request request, Duration time, Consumer<KnownPatterns> start, Consumer<Found> reader) {
+    private boolean read(LogCommandRequest request, Duration time, Consumer<PatternLookup> start, Consumer<Found> reader) {
         List<String> projects = projects(request);
         long startNanos = System.nanoTime();
         boolean hasReadAll = true;
@@ -91,66 +91,66 @@ public final class CorrelationCommands {
             Progress share = Progress.within(
                     time.minusNanos(System.nanoTime() - startNanos).dividedBy(projects.size() - i));
             ObjectNode filters = request.arguments().deepCopy().put("project", projects.get(i));
-            Selection selection = new Selection(store, projects.get(i), filters);
+            FilteredRecordScan selection = new FilteredRecordScan(store, projects.get(i), filters);
             start.accept(selection.patterns());
             hasReadAll &= selection.forEachNewestFirst(reader, share);
         }
         return hasReadAll;
     }
 
-    private ObjectNode find(Request request, Duration time, boolean errors) {
+    private ObjectNode find(LogCommandRequest request, Duration time, boolean errors) {
         By by = switch (request.text("by", "pattern")) {
             case "pattern" -> By.PATTERN;
             case "source" -> By.SOURCE;
             case "project" -> By.PROJECT;
-            default -> throw Request.invalid("by must be pattern, source or project");
+            default -> throw LogCommandRequest.invalid("by must be pattern, source or project");
         };
-        Correlations.Options usual = Correlations.Options.DEFAULT;
-        Correlations correlations = new Correlations(
-                new KnownPatterns(Map.of(), Map.of()),
-                new Correlations.Options(
+        CorrelationDetector.Options usual = CorrelationDetector.Options.DEFAULT;
+        CorrelationDetector correlations = new CorrelationDetector(
+                new PatternLookup(Map.of(), Map.of()),
+                new CorrelationDetector.Options(
                         by,
                         request.integer("lag_ms", usual.lagMillis(), 1, HOUR_MILLIS),
                         (int) request.integer("support_min", usual.supportMin(), 2, 1_000_000),
-                        Sensitivity.of(request.text("sensitivity", "medium")),
+                        AnomalySensitivity.of(request.text("sensitivity", "medium")),
                         errors,
                         request.flag("across"),
-                        Calculations.limit(request)));
+                        FullScanRunner.limit(request)));
         boolean isBehind = isBehind(request);
         Progress whole = Progress.within(time);
         boolean hasReadAll =
                 read(request, time.multipliedBy(3).dividedBy(4), correlations::continueWith, correlations::add);
-        Correlations.Result result = correlations.result(whole);
-        return Calculations.answer(result, result.limitsReached(), hasReadAll, isBehind);
+        CorrelationDetector.Result result = correlations.result(whole);
+        return FullScanRunner.answer(result, result.limitsReached(), hasReadAll, isBehind);
     }
 
-    private ObjectNode multiLog(Request request, Duration time) {
+    private ObjectNode multiLog(LogCommandRequest request, Duration time) {
         String reference = request.text("reference", "");
         long skewMax = request.integer("skew_max_ms", HOUR_MILLIS / 6, 1000, 48 * HOUR_MILLIS);
         int buckets = (int) request.integer("buckets", 100, 2, 1000);
-        int limit = Calculations.limit(request);
+        int limit = FullScanRunner.limit(request);
         boolean appliesSkew = request.flag("apply_skew");
         Set<String> limits = new TreeSet<>();
-        Clocks clocks = new Clocks(request.text("id_attribute", ""), limits);
+        ClockSkewEstimator clocks = new ClockSkewEstimator(request.text("id_attribute", ""), limits);
         boolean isBehind = isBehind(request);
         // The records are read twice, because the buckets depend on the skews.
         Duration reading = time.multipliedBy(2).dividedBy(5);
         Progress comparing = Progress.within(time.minus(reading));
         boolean hasReadAll = read(request, reading, patterns -> {}, clocks::add);
-        List<Clocks.Clock> all = clocks.estimate(reference, skewMax, comparing);
+        List<ClockSkewEstimator.Clock> all = clocks.estimate(reference, skewMax, comparing);
         if (hasReadAll
                 && !reference.isEmpty()
                 && all.stream().noneMatch(each -> each.origin.source().equals(reference))) {
-            throw Request.invalid("reference must be the id of a source or a file with selected records");
+            throw LogCommandRequest.invalid("reference must be the id of a source or a file with selected records");
         }
-        MultiLog timeline = new MultiLog(all, appliesSkew, buckets, limits);
+        MultiSourceTimeline timeline = new MultiSourceTimeline(all, appliesSkew, buckets, limits);
         hasReadAll &= read(request, reading, patterns -> {}, timeline::add);
-        MultiLog.Result result = timeline.result(
+        MultiSourceTimeline.Result result = timeline.result(
                 limit,
                 origin -> store.catalogue()
-                        .find(StoredFile.KIND, origin.project(), origin.source())
-                        .map(StoredFile::name)
+                        .find(UploadedFileMetadata.KIND, origin.project(), origin.source())
+                        .map(UploadedFileMetadata::name)
                         .orElse(null));
-        return Calculations.answer(result, limits, hasReadAll, isBehind);
+        return FullScanRunner.answer(result, limits, hasReadAll, isBehind);
     }
 }

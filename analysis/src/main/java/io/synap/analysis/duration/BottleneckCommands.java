@@ -1,14 +1,14 @@
 package io.synap.analysis.duration;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.anomaly.Calculations;
-import io.synap.analysis.command.Handler;
+import io.synap.analysis.anomaly.FullScanRunner;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.Request;
-import io.synap.analysis.command.Right;
-import io.synap.analysis.records.Selection;
-import io.synap.analysis.store.Json;
-import io.synap.analysis.store.LogStore;
+import io.synap.analysis.command.LogCommandRequest;
+import io.synap.analysis.command.ProjectPermission;
+import io.synap.analysis.records.FilteredRecordScan;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.store.LogProjectStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -17,31 +17,31 @@ import java.util.Map;
 public final class BottleneckCommands {
     private static final int LIMIT_DEFAULT = 20;
 
-    private static final LogCommand FIND = Selection.declare(
-            LogCommand.of("logs.bottlenecks", Right.READ, "Shows the durations in records, the greatest total first.")
+    private static final LogCommand FIND = FilteredRecordScan.declare(
+            LogCommand.of("logs.bottlenecks", ProjectPermission.READ, "Shows the durations in records, the greatest total first.")
                     .at("GET", LogCommand.PROJECT + "/bottlenecks")
                     .takes("project:string limit?:integer")
                     .answers("bottlenecks:array series:integer omitted_durations:integer timed_out:boolean"));
 
     public static final List<LogCommand> COMMANDS = List.of(FIND);
 
-    private final LogStore store;
-    private final Calculations calculations;
+    private final LogProjectStore store;
+    private final FullScanRunner calculations;
 
-    public BottleneckCommands(LogStore store, Calculations calculations) {
+    public BottleneckCommands(LogProjectStore store, FullScanRunner calculations) {
         this.store = store;
         this.calculations = calculations;
     }
 
-    public Map<LogCommand, Handler> handlers() {
+    public Map<LogCommand, LogCommandHandler> handlers() {
         return Map.of(FIND, calculations.handler(this::find));
     }
 
-    private ObjectNode find(Request request, Duration time) {
-        int limit = (int) request.integer("limit", LIMIT_DEFAULT, 1, Bottlenecks.SERIES_MAX);
-        Selection selection = new Selection(store, request.project(), request.arguments());
-        Bottlenecks bottlenecks = new Bottlenecks(selection.patterns());
-        boolean isComplete = selection.forEachNewestFirst(bottlenecks::add, Selection.Progress.within(time));
-        return Json.MAPPER.<ObjectNode>valueToTree(bottlenecks.result(limit)).put("timed_out", !isComplete);
+    private ObjectNode find(LogCommandRequest request, Duration time) {
+        int limit = (int) request.integer("limit", LIMIT_DEFAULT, 1, BottleneckDetector.SERIES_MAX);
+        FilteredRecordScan selection = new FilteredRecordScan(store, request.project(), request.arguments());
+        BottleneckDetector bottlenecks = new BottleneckDetector(selection.patterns());
+        boolean isComplete = selection.forEachNewestFirst(bottlenecks::add, FilteredRecordScan.Progress.within(time));
+        return SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(bottlenecks.result(limit)).put("timed_out", !isComplete);
     }
 }

@@ -1,9 +1,9 @@
 package io.synap.analysis.index;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.store.LogStore;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
-import io.synap.analysis.upload.StoredFile;
+import io.synap.analysis.upload.UploadedFileMetadata;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomInfo;
@@ -25,16 +25,16 @@ public final class LogIndex implements AutoCloseable {
     private static final long AWAITED_BYTES_MAX = 2 << 20;
 
     /** @param partial whether the time was over, a limit was reached, or the index is rebuilt or paused */
-    public record Result<T>(T value, boolean partial, Lag lag) {}
+    public record Result<T>(T value, boolean partial, IndexLag lag) {}
 
-    private final LogStore store;
-    private final Feeder feeder;
-    private @Nullable Demand demand;
+    private final LogProjectStore store;
+    private final LogIndexer indexer;
+    private @Nullable IndexRefreshCoordinator refreshCoordinator;
 
     /** Starts nothing. */
-    public LogIndex(LogStore store) {
+    public LogIndex(LogProjectStore store) {
         this.store = store;
-        this.feeder = new Feeder(store);
+        this.indexer = new LogIndexer(store);
     }
 
     /** Follows the rooms from here on. Further calls do nothing. */
@@ -42,37 +42,37 @@ public final class LogIndex implements AutoCloseable {
         var _ = demand();
     }
 
-    private synchronized Demand demand() {
-        if (demand == null) {
-            demand = feeder.start();
+    private synchronized IndexRefreshCoordinator demand() {
+        if (refreshCoordinator == null) {
+            refreshCoordinator = indexer.start();
         }
-        return demand;
+        return refreshCoordinator;
     }
 
     /** @param time after which the search returns what it has */
-    public Search search(Criteria criteria, Duration time) {
+    public IndexSearch search(SearchCriteria criteria, Duration time) {
         return search(criteria, time, WAIT_MAX);
     }
 
     /** Does not wait for the index. It sees all that an earlier search has seen. */
-    public Search searchAtOnce(Criteria criteria, Duration time) {
+    public IndexSearch searchAtOnce(SearchCriteria criteria, Duration time) {
         return search(criteria, time, Duration.ZERO);
     }
 
-    private Search search(Criteria criteria, Duration time, Duration waitMax) {
+    private IndexSearch search(SearchCriteria criteria, Duration time, Duration waitMax) {
         String project = criteria.project;
         ProjectRooms rooms = store.rooms(project);
-        Set<String> hidden = StoredFile.deletedIds(store.catalogue(), project);
+        Set<String> hidden = UploadedFileMetadata.deletedIds(store.catalogue(), project);
         RoomInfo room = rooms.rooms().info(rooms.records());
-        Demand running = demand();
-        View view = running.view(
+        IndexRefreshCoordinator running = demand();
+        IndexView view = running.view(
                 project, each -> each.of(project, room).has(room), each -> isFar(each, project, room), waitMax);
         try {
-            Position position = view.of(project, room);
-            Lag lag = new Lag(running.status(), position.behind(room), millisBehind(rooms, position, room));
-            Position retained = position.withRange(Position.firstOf(room), position.next());
-            Search.Scope scope = new Search.Scope(rooms, retained, hidden, lag);
-            return new Search(criteria, running, view, scope, System.nanoTime() + time.toNanos());
+            IndexCheckpoint position = view.of(project, room);
+            IndexLag lag = new IndexLag(running.status(), position.behind(room), millisBehind(rooms, position, room));
+            IndexCheckpoint retained = position.withRange(IndexCheckpoint.firstOf(room), position.next());
+            IndexSearch.Scope scope = new IndexSearch.Scope(rooms, retained, hidden, lag);
+            return new IndexSearch(criteria, running, view, scope, System.nanoTime() + time.toNanos());
         } catch (RuntimeException failed) {
             view.close();
             throw failed;
@@ -80,12 +80,12 @@ public final class LogIndex implements AutoCloseable {
     }
 
     /** An index that has not looked at the project yet can have all of it. */
-    private static boolean isFar(View view, String project, RoomInfo room) {
+    private static boolean isFar(IndexView view, String project, RoomInfo room) {
         long bytes = view.of(project, room).behind(room) * (room.bytes() / Math.max(1, room.length()));
         return view.positions().containsKey(project) && bytes > AWAITED_BYTES_MAX;
     }
 
-    private long millisBehind(ProjectRooms rooms, Position position, RoomInfo room) {
+    private long millisBehind(ProjectRooms rooms, IndexCheckpoint position, RoomInfo room) {
         if (position.behind(room) == 0) {
             return 0;
         }
@@ -102,18 +102,18 @@ public final class LogIndex implements AutoCloseable {
     }
 
     /** How far behind the index is at this moment. */
-    public Lag lag(String project) {
+    public IndexLag lag(String project) {
         return lag(project, Duration.ZERO);
     }
 
     /** How far behind it is after the wait of a search. */
-    public Lag awaitedLag(String project) {
+    public IndexLag awaitedLag(String project) {
         return lag(project, WAIT_MAX);
     }
 
-    private Lag lag(String project, Duration waitMax) {
-        try (Search search =
-                search(new Criteria(project, 0, 0, new Condition.All(List.of())), Duration.ZERO, waitMax)) {
+    private IndexLag lag(String project, Duration waitMax) {
+        try (IndexSearch search =
+                search(new SearchCriteria(project, 0, 0, new SearchPredicate.All(List.of())), Duration.ZERO, waitMax)) {
             return search.lag();
         }
     }
@@ -121,16 +121,16 @@ public final class LogIndex implements AutoCloseable {
     /**
      * The number of records that a search finds.
      *
-     * @param arguments see {@link Criteria#of}, which also checks them without a search
+     * @param arguments see {@link SearchCriteria#of}, which also checks them without a search
      */
     public Result<Long> count(String project, ObjectNode arguments, Duration time) {
-        try (Search search = search(Criteria.of(store, project, arguments), time)) {
+        try (IndexSearch search = search(SearchCriteria.of(store, project, arguments), time)) {
             return new Result<>(search.count(), search.isPartial(), search.lag());
         }
     }
 
     @Override
     public void close() {
-        feeder.close();
+        indexer.close();
     }
 }

@@ -1,7 +1,7 @@
 package io.synap.analysis.job;
 
-import io.synap.analysis.command.Request;
-import io.synap.analysis.command.Right;
+import io.synap.analysis.command.LogCommandRequest;
+import io.synap.analysis.command.ProjectPermission;
 
 /**
  * A type of job with the settings of its queue. Immutable.
@@ -20,7 +20,7 @@ record JobType(
         long timeoutMs,
         int concurrency,
         long createdMs)
-        implements Ledger.Item {
+        implements JobStore.Item {
     static final String BUILT_IN = "builtin";
     static final String WEBHOOK = "webhook";
     static final String WORKER = "worker";
@@ -30,7 +30,7 @@ record JobType(
     }
 
     static String queue(String type) {
-        return Ledger.ROOM + ":" + type;
+        return JobStore.ROOM + ":" + type;
     }
 
     String queue() {
@@ -42,11 +42,11 @@ record JobType(
     }
 
     /** Requires a right on its queue. A type that makes the server act needs more than the right to publish. */
-    void require(Request.Caller caller, Right right) {
+    void require(LogCommandRequest.Caller caller, ProjectPermission right) {
         caller.requireQueue(right, queue());
-        if (right != Right.READ && handler.equals(WEBHOOK)) {
-            caller.requireQueue(Right.CONFIGURE, queue());
-        } else if (right != Right.READ && handler.equals(BUILT_IN)) {
+        if (right != ProjectPermission.READ && handler.equals(WEBHOOK)) {
+            caller.requireQueue(ProjectPermission.CONFIGURE, queue());
+        } else if (right != ProjectPermission.READ && handler.equals(BUILT_IN)) {
             caller.requireAdministrator();
         }
     }

@@ -5,7 +5,7 @@ import java.util.function.Predicate;
 /** A test of a label's text: {@code name="value"}, or with !=, =~ or !~. */
 record LabelMatcher(String name, String operator, String value, Predicate<String> accepts) {
     /** Reads what follows the name. */
-    static LabelMatcher parse(String name, Tokens tokens) {
+    static LabelMatcher parse(String name, LogQlTokenStream tokens) {
         String operator = tokens.expect("=", "!=", "=~", "!~");
         String value = tokens.string();
         Predicate<String> test =

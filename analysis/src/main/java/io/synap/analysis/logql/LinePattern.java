@@ -16,10 +16,10 @@ record LinePattern(List<String> literals, List<String> captures) {
         int next = 0;
         for (int open = pattern.indexOf('<'); open >= 0; open = pattern.indexOf('<', open + 1)) {
             int close = open + 1;
-            while (close < pattern.length() && Labels.isOfName(pattern.charAt(close))) {
+            while (close < pattern.length() && LabelSets.isOfName(pattern.charAt(close))) {
                 close++;
             }
-            if (close == open + 1 || !pattern.startsWith(">", close) || Lexer.isDigit(pattern.charAt(open + 1))) {
+            if (close == open + 1 || !pattern.startsWith(">", close) || LogQlLexer.isDigit(pattern.charAt(open + 1))) {
                 continue;
             }
             String name = pattern.substring(open + 1, close);
@@ -43,7 +43,7 @@ record LinePattern(List<String> literals, List<String> captures) {
     }
 
     /** If the text after a capture is missing, the capture takes the rest of the line. */
-    void extract(Entry entry) {
+    void extract(PipelineEntry entry) {
         String text = entry.text();
         if (text.isEmpty() || !text.startsWith(literals.getFirst())) {
             return;

@@ -6,11 +6,11 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The argument of a {@link RangeFunction}. The window of a time t is (t - offset - range, t - offset]. */
-record LogRange(Pipeline pipeline, @Nullable Unwrap unwrap, long rangeNanos, long offsetNanos) {
+record LogRange(LogQlPipeline pipeline, @Nullable Unwrap unwrap, long rangeNanos, long offsetNanos) {
     /** Takes the sample from a label. The filters follow it, and so can drop the lines whose label it cannot read. */
-    record Unwrap(String label, ToDoubleFunction<String> reader, List<Stage> filters) {
+    record Unwrap(String label, ToDoubleFunction<String> reader, List<PipelineStage> filters) {
         /** Empty if the line is dropped. */
-        OptionalDouble sample(Entry entry) {
+        OptionalDouble sample(PipelineEntry entry) {
             String text = entry.get(label);
             if (text.isEmpty()) {
                 return OptionalDouble.empty();

@@ -1,7 +1,7 @@
 package io.synap.analysis.logql;
 
-import io.synap.analysis.logql.Lexer.Kind;
-import io.synap.analysis.logql.Lexer.Token;
+import io.synap.analysis.logql.LogQlLexer.Kind;
+import io.synap.analysis.logql.LogQlLexer.Token;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
@@ -9,25 +9,25 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the argument of a range function. Its range can stand after the selector or after the stages. */
 final class LogRangeParser {
-    private final Tokens tokens;
+    private final LogQlTokenStream tokens;
     private LogRange.@Nullable Unwrap unwrap;
     private long rangeNanos;
     private long offsetNanos;
 
-    LogRangeParser(Tokens tokens) {
+    LogRangeParser(LogQlTokenStream tokens) {
         this.tokens = tokens;
     }
 
     LogRange parse() {
-        Pipeline pipeline = log().pipeline();
+        LogQlPipeline pipeline = log().pipeline();
         if (rangeNanos == 0) {
             throw tokens.unexpected("a range such as [5m]");
         }
         return new LogRange(pipeline, unwrap, rangeNanos, offsetNanos);
     }
 
-    private PipelineParser log() {
-        PipelineParser parser = tokens.is("(") ? tokens.inParentheses(this::log) : new PipelineParser(tokens);
+    private LogQlPipelineParser log() {
+        LogQlPipelineParser parser = tokens.is("(") ? tokens.inParentheses(this::log) : new LogQlPipelineParser(tokens);
         boolean isBare = unwrap == null && !parser.pipeline().hasStages();
         range();
         if (isBare) {
@@ -43,7 +43,7 @@ final class LogRangeParser {
             return;
         }
         Token range = tokens.take();
-        rangeNanos = tokens.checked(() -> Quantities.nanos(range.text()));
+        rangeNanos = tokens.checked(() -> QuantityParser.nanos(range.text()));
         if (rangeNanos <= 0) {
             throw tokens.error(range, "a range must be longer than 0");
         }
@@ -53,7 +53,7 @@ final class LogRangeParser {
                 throw tokens.unexpected("DURATION");
             }
             String offset = tokens.take().text();
-            offsetNanos = sign * tokens.checked(() -> Quantities.nanos(offset));
+            offsetNanos = sign * tokens.checked(() -> QuantityParser.nanos(offset));
         }
     }
 
@@ -64,14 +64,14 @@ final class LogRangeParser {
         tokens.expect("unwrap");
         String conversion = tokens.word(1).equals("(") ? tokens.expect("bytes", "duration", "duration_seconds") : "";
         String label = conversion.isEmpty() ? tokens.identifier() : tokens.inParentheses(tokens::identifier);
-        List<Stage> filters = new ArrayList<>();
+        List<PipelineStage> filters = new ArrayList<>();
         while (tokens.accept("|")) {
             filters.add(LabelFilterParser.parse(tokens));
         }
         ToDoubleFunction<String> reader = switch (conversion) {
-            case "" -> Quantities::number;
-            case "bytes" -> Quantities::bytes;
-            default -> Quantities::seconds;
+            case "" -> QuantityParser::number;
+            case "bytes" -> QuantityParser::bytes;
+            default -> QuantityParser::seconds;
         };
         unwrap = new LogRange.Unwrap(label, reader, filters);
     }

@@ -17,10 +17,10 @@ record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> wan
     /** The key that an expression names. Loki needs quotes around a key such as "a.b"; here they are optional. */
     static String key(String expression) {
         String key = expression.strip();
-        return key.startsWith("\"") && Quoted.end(key, 0) == key.length() ? Quoted.read(key) : key;
+        return key.startsWith("\"") && GoStringLiterals.end(key, 0) == key.length() ? GoStringLiterals.read(key) : key;
     }
 
-    void extract(Entry entry) {
+    void extract(PipelineEntry entry) {
         wanted.keySet().forEach(name -> entry.set(entry.freeName(name), ""));
         String text = entry.text();
         int next = 0;
@@ -35,7 +35,7 @@ record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> wan
     }
 
     /** Returns the end of the pair, negated if the pair is malformed. */
-    private int pair(Entry entry, int start) {
+    private int pair(PipelineEntry entry, int start) {
         String text = entry.text();
         int keyEnd = wordEnd(text, start);
         int end = keyEnd;
@@ -62,8 +62,8 @@ record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> wan
         return end;
     }
 
-    private void add(Entry entry, String key, String value) {
-        String name = Labels.name(key);
+    private void add(PipelineEntry entry, String key, String value) {
+        String name = LabelSets.name(key);
         if (wanted.isEmpty() && (keepsEmpty || !value.isEmpty())) {
             entry.extract(name, value);
         }

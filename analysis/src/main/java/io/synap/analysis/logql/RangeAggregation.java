@@ -16,21 +16,21 @@ import java.util.SortedMap;
  *
  * @param share the first argument of {@code quantile_over_time}
  */
-record RangeAggregation(RangeFunction function, double share, LogRange range, Grouping grouping) implements Expression {
+record RangeAggregation(RangeFunction function, double share, LogRange range, LabelGrouping grouping) implements MetricExpression {
     /** With more counts than this for each stream, the lines are read. */
-    private static final int COUNTS_MAX = 2 * Steps.STEPS_MAX;
+    private static final int COUNTS_MAX = 2 * QueryTimeSteps.STEPS_MAX;
 
     /**
      * The same as an aggregation around this function, if the lines can go straight to their groups. Labels with many values then
      * cost no memory.
      */
-    Optional<Expression> within(Summary.Fold outer, Grouping groups) {
+    Optional<MetricExpression> within(SampleAggregate.Fold outer, LabelGrouping groups) {
         boolean isSame = outer == function.fold
-                && (outer == Summary.Fold.SUM || outer == Summary.Fold.MIN || outer == Summary.Fold.MAX);
-        if (!isSame || !grouping.equals(Grouping.ALL_LABELS)) {
+                && (outer == SampleAggregate.Fold.SUM || outer == SampleAggregate.Fold.MIN || outer == SampleAggregate.Fold.MAX);
+        if (!isSame || !grouping.equals(LabelGrouping.ALL_LABELS)) {
             return Optional.empty();
         }
-        if (range.unwrap() == null && groups.equals(Grouping.NO_LABELS)) {
+        if (range.unwrap() == null && groups.equals(LabelGrouping.NO_LABELS)) {
             LogRange bare = new LogRange(
                     range.pipeline().withoutUnusedParsers(), null, range.rangeNanos(), range.offsetNanos());
             return Optional.of(new RangeAggregation(function, share, bare, groups));
@@ -42,39 +42,39 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, Gr
     }
 
     @Override
-    public List<Series> evaluate(Evaluation evaluation) {
-        Map<SortedMap<String, String>, Windows> groups = new LinkedHashMap<>();
-        Steps steps = evaluation.steps;
-        Lines.Scan scan = range.pipeline()
+    public List<MetricSeries> evaluate(MetricQueryContext evaluation) {
+        Map<SortedMap<String, String>, RangeWindowSamples> groups = new LinkedHashMap<>();
+        QueryTimeSteps steps = evaluation.steps;
+        LogLineSource.Scan scan = range.pipeline()
                 .scan(
                         steps.startNanos() - range.offsetNanos() - range.rangeNanos() + 1,
                         steps.nanos(steps.count() - 1) - range.offsetNanos() + 1);
-        Lines.Counter counter = (nanos, stream, metadata, lines, bytes) -> {
-            Entry entry = lines == 0 ? null : range.pipeline().process(new Line(nanos, "", stream, metadata));
+        LogLineSource.Counter counter = (nanos, stream, metadata, lines, bytes) -> {
+            PipelineEntry entry = lines == 0 ? null : range.pipeline().process(new LabeledLogLine(nanos, "", stream, metadata));
             if (entry != null) {
                 add(evaluation, groups, entry, (double) (function.countsBytes() ? bytes : lines));
             }
         };
-        Lines.Counted counted = count(evaluation, scan, counter);
-        boolean isWhole = counted != Lines.Counted.DECLINED
-                ? counted == Lines.Counted.ALL
+        LogLineSource.Counted counted = count(evaluation, scan, counter);
+        boolean isWhole = counted != LogLineSource.Counted.DECLINED
+                ? counted == LogLineSource.Counted.ALL
                 : evaluation.lines.read(
-                        scan, function.needsOrder() ? Lines.Order.OLDEST_FIRST : Lines.Order.ANY, line -> {
+                        scan, function.needsOrder() ? LogLineSource.Order.OLDEST_FIRST : LogLineSource.Order.ANY, line -> {
                             read(evaluation, groups, line);
                             return true;
                         });
         if (!isWhole) {
             evaluation.markPartial();
         }
-        List<Series> series = groups.entrySet().stream()
+        List<MetricSeries> series = groups.entrySet().stream()
                 .map(group -> result(evaluation.series(group.getKey()), group.getValue()))
                 .toList();
         return function == RangeFunction.ABSENT_OVER_TIME ? absence(evaluation, series, isWhole) : series;
     }
 
-    private Lines.Counted count(Evaluation evaluation, Lines.Scan scan, Lines.Counter counter) {
+    private LogLineSource.Counted count(MetricQueryContext evaluation, LogLineSource.Scan scan, LogLineSource.Counter counter) {
         Optional<Set<String>> read = range.pipeline().labelsRead();
-        Steps steps = evaluation.steps;
+        QueryTimeSteps steps = evaluation.steps;
         // Every edge of a window is an edge of these steps.
         long stepNanos = steps.count() == 1
                 ? range.rangeNanos()
@@ -85,7 +85,7 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, Gr
                 || range.unwrap() != null
                 || grouping.isWithout()
                 || (scan.toNanos() - scan.fromNanos()) / stepNanos > COUNTS_MAX) {
-            return Lines.Counted.DECLINED;
+            return LogLineSource.Counted.DECLINED;
         }
         Set<String> labels = new HashSet<>(read.get());
         labels.addAll(grouping.names());
@@ -94,12 +94,12 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, Gr
                 labels.add(name.substring(0, name.lastIndexOf('_')));
             }
         }
-        labels.removeAll(List.of(Labels.ERROR, Labels.ERROR_DETAILS));
+        labels.removeAll(List.of(LabelSets.ERROR, LabelSets.ERROR_DETAILS));
         return evaluation.lines.count(scan, stepNanos, labels, function.countsBytes(), counter);
     }
 
-    private void read(Evaluation evaluation, Map<SortedMap<String, String>, Windows> groups, Line line) {
-        Entry entry = range.pipeline().process(line);
+    private void read(MetricQueryContext evaluation, Map<SortedMap<String, String>, RangeWindowSamples> groups, LabeledLogLine line) {
+        PipelineEntry entry = range.pipeline().process(line);
         LogRange.Unwrap unwrap = range.unwrap();
         if (entry != null && unwrap == null) {
             add(
@@ -117,8 +117,8 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, Gr
         }
     }
 
-    private void add(Evaluation evaluation, Map<SortedMap<String, String>, Windows> groups, Entry entry, double value) {
-        Steps steps = evaluation.steps;
+    private void add(MetricQueryContext evaluation, Map<SortedMap<String, String>, RangeWindowSamples> groups, PipelineEntry entry, double value) {
+        QueryTimeSteps steps = evaluation.steps;
         long sinceStart = entry.nanos() + range.offsetNanos() - steps.startNanos();
         long first = Math.max(0, Math.ceilDiv(sinceStart, steps.stepNanos()));
         long last = Math.min(steps.count() - 1, Math.floorDiv(sinceStart + range.rangeNanos() - 1, steps.stepNanos()));
@@ -128,9 +128,9 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, Gr
         if (entry.hasFailed()) {
             throw failure(entry);
         }
-        Windows windows = groups.computeIfAbsent(grouping.of(entry), _ -> {
-            evaluation.reserve(192 + Labels.bytes(grouping.of(entry)));
-            return new Windows(evaluation, function.fold);
+        RangeWindowSamples windows = groups.computeIfAbsent(grouping.of(entry), _ -> {
+            evaluation.reserve(192 + LabelSets.bytes(grouping.of(entry)));
+            return new RangeWindowSamples(evaluation, function.fold);
         });
         if (function.needsSamples()) {
             windows.append((int) first, (int) last, value);
@@ -139,7 +139,7 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, Gr
         }
     }
 
-    private Series result(Series series, Windows windows) {
+    private MetricSeries result(MetricSeries series, RangeWindowSamples windows) {
         double divisor = function.isPerSecond() ? range.rangeNanos() / 1e9 : 1;
         if (function == RangeFunction.QUANTILE_OVER_TIME) {
             windows.apply(series, values -> RangeFunction.quantile(share, values));
@@ -152,8 +152,8 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, Gr
     }
 
     /** A reading that has not come to its end proves no absence. */
-    private List<Series> absence(Evaluation evaluation, List<Series> present, boolean isWhole) {
-        Series absent = evaluation.series(range.pipeline().selector().equalities());
+    private List<MetricSeries> absence(MetricQueryContext evaluation, List<MetricSeries> present, boolean isWhole) {
+        MetricSeries absent = evaluation.series(range.pipeline().selector().equalities());
         evaluation.forEachStep(step -> {
             if (isWhole && present.stream().noneMatch(series -> series.has(step))) {
                 absent.set(step, 1);
@@ -162,10 +162,10 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, Gr
         return List.of(absent);
     }
 
-    private static SynapException failure(Entry entry) {
-        String error = entry.get(Labels.ERROR);
-        String labels = Labels.text(entry.line().labels());
-        return LogQl.refusal(
+    private static SynapException failure(PipelineEntry entry) {
+        String error = entry.get(LabelSets.ERROR);
+        String labels = LabelSets.text(entry.line().labels());
+        return LogQlQuery.refusal(
                 "pipeline error: '" + error + "' for series: '" + labels.substring(0, Math.min(labels.length(), 1000))
                         + "'. To skip such lines, add | __error__=\"\" after the stage that fails, or after unwrap");
     }

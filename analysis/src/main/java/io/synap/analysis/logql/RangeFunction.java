@@ -1,6 +1,6 @@
 package io.synap.analysis.logql;
 
-import io.synap.analysis.logql.Summary.Fold;
+import io.synap.analysis.logql.SampleAggregate.Fold;
 import java.util.Arrays;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-/** Loki's query language, without any input or output of its own. Start at {@link io.synap.analysis.logql.LogQl}. */
+/** Loki's query language, without any input or output of its own. Start at {@link io.synap.analysis.logql.LogQlQuery}. */
 @NullMarked
 package io.synap.analysis.logql;
 

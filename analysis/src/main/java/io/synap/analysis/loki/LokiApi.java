@@ -2,15 +2,15 @@ package io.synap.analysis.loki;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonMappingException;
-import io.synap.analysis.command.Handler;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.Reply;
-import io.synap.analysis.command.Request;
-import io.synap.analysis.command.Right;
+import io.synap.analysis.command.LogCommandReply;
+import io.synap.analysis.command.LogCommandRequest;
+import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.index.LogIndex;
-import io.synap.analysis.pattern.StoredPatterns;
-import io.synap.analysis.store.Json;
-import io.synap.analysis.store.LogStore;
+import io.synap.analysis.pattern.StoredPatternReader;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.util.List;
@@ -80,19 +80,19 @@ public final class LokiApi {
 
     /** Writes the members of an answer. */
     private interface Route {
-        void answer(Call call) throws IOException;
+        void answer(LokiRequest call) throws IOException;
     }
 
-    private final LogStore store;
+    private final LogProjectStore store;
     private final LogIndex index;
 
-    public LokiApi(LogStore store, LogIndex index) {
+    public LokiApi(LogProjectStore store, LogIndex index) {
         this.store = store;
         this.index = index;
     }
 
     private static LogCommand read(String name, String path, String answer, String takes) {
-        return LogCommand.of(PREFIX + name, Right.READ, "Returns " + answer + ", as Loki does.")
+        return LogCommand.of(PREFIX + name, ProjectPermission.READ, "Returns " + answer + ", as Loki does.")
                 .at("GET", LogCommand.PROJECT + ROOT + path)
                 .at("GET", ROOT + path)
                 .takes(("project?:string " + takes).strip())
@@ -112,39 +112,39 @@ public final class LokiApi {
         return named.isEmpty() ? "default" : named;
     }
 
-    public Map<LogCommand, Handler> handlers() {
+    public Map<LogCommand, LogCommandHandler> handlers() {
         return Map.ofEntries(
-                handler(QUERY, Queries::instant),
-                handler(QUERY_RANGE, Queries::range),
-                handler(LABELS, Streams::labels),
-                handler(VALUES, Streams::values),
-                handler(SERIES, Streams::series),
-                handler(STATS, Streams::stats),
-                handler(VOLUME, call -> new Volumes(call).total()),
-                handler(VOLUME_RANGE, call -> new Volumes(call).range()),
-                handler(PATTERNS, call -> new Patterns(call, new StoredPatterns(store.rooms(call.project()))).answer()),
-                handler(DETECTED_LABELS, Streams::detectedLabels),
-                handler(FIELDS, call -> new DetectedFields(call).names()),
-                handler(FIELD_VALUES, call -> new DetectedFields(call).values()),
+                handler(QUERY, LokiQueryExecutor::instant),
+                handler(QUERY_RANGE, LokiQueryExecutor::range),
+                handler(LABELS, LokiLabelQueries::labels),
+                handler(VALUES, LokiLabelQueries::values),
+                handler(SERIES, LokiLabelQueries::series),
+                handler(STATS, LokiLabelQueries::stats),
+                handler(VOLUME, call -> new LokiVolumeQuery(call).total()),
+                handler(VOLUME_RANGE, call -> new LokiVolumeQuery(call).range()),
+                handler(PATTERNS, call -> new LokiPatternQuery(call, new StoredPatternReader(store.rooms(call.project()))).answer()),
+                handler(DETECTED_LABELS, LokiLabelQueries::detectedLabels),
+                handler(FIELDS, call -> new LokiDetectedFields(call).names()),
+                handler(FIELD_VALUES, call -> new LokiDetectedFields(call).values()),
                 handler(BUILD, call -> call.out().writeStringField("version", LOKI_VERSION)));
     }
 
-    private Map.Entry<LogCommand, Handler> handler(LogCommand command, Route route) {
+    private Map.Entry<LogCommand, LogCommandHandler> handler(LogCommand command, Route route) {
         return Map.entry(command, request -> answer(request, route));
     }
 
-    private Reply answer(Request request, Route route) throws IOException {
+    private LogCommandReply answer(LogCommandRequest request, Route route) throws IOException {
         String project = project(request.namedProject());
-        request.caller().require(Right.READ, project);
-        var _ = store.rooms(LogStore.checkId("project", project));
-        Parameters parameters = Parameters.of(request, store.clock().instant());
-        try (Answer answer = new Answer(request.heap())) {
-            IndexedLines lines = new IndexedLines(
+        request.caller().require(ProjectPermission.READ, project);
+        var _ = store.rooms(LogProjectStore.checkId("project", project));
+        LokiParameters parameters = LokiParameters.of(request, store.clock().instant());
+        try (LokiResponseBuffer answer = new LokiResponseBuffer(request.heap())) {
+            IndexedLineSource lines = new IndexedLineSource(
                     store, index, project, store.settings().index().searchTimeMax(), answer::reserve);
             // It is not closed, because that would write again after a refusal. It holds only heap.
-            JsonGenerator out = Json.MAPPER.createGenerator(answer);
+            JsonGenerator out = SnakeCaseJson.MAPPER.createGenerator(answer);
             out.writeStartObject();
-            route.answer(new Call(project, parameters, lines, out));
+            route.answer(new LokiRequest(project, parameters, lines, out));
             List<String> warnings = lines.warnings();
             if (!warnings.isEmpty()) {
                 out.writeObjectField("warnings", warnings);

@@ -1,12 +1,12 @@
 package io.synap.analysis.loki;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.logql.Line;
-import io.synap.analysis.logql.LogQl;
-import io.synap.analysis.logql.Pipeline;
-import io.synap.analysis.records.RecordQuery.Found;
-import io.synap.analysis.store.Json;
-import io.synap.analysis.tail.Tail;
+import io.synap.analysis.logql.LabeledLogLine;
+import io.synap.analysis.logql.LogQlQuery;
+import io.synap.analysis.logql.LogQlPipeline;
+import io.synap.analysis.records.LogRecordQuery.Found;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.tail.LiveTailSubscription;
 import java.time.Instant;
 import java.util.List;
 import java.util.TreeMap;
@@ -21,23 +21,23 @@ public final class LokiTail {
     public static final String ARGUMENTS = "query:string start?:string since?:string limit?:integer delay_for?:string";
 
     /** Gives each line as a stream with one entry. */
-    private record Entries(Pipeline pipeline, boolean categorizes, int pastRecordsMax, long pastFromNanos)
-            implements Tail.Form {
+    private record Entries(LogQlPipeline pipeline, boolean categorizes, int pastRecordsMax, long pastFromNanos)
+            implements LiveTailSubscription.Form {
         @Override
         public byte @Nullable [] json(Found record) {
-            Line line = pipeline.selector().test(record.labels()) ? pipeline.apply(IndexedLines.line(record)) : null;
+            LabeledLogLine line = pipeline.selector().test(record.labels()) ? pipeline.apply(IndexedLineSource.line(record)) : null;
             return line == null
                     ? null
-                    : Json.write(Results.Stream.of(
+                    : SnakeCaseJson.write(LokiResultWriter.Stream.of(
                             categorizes ? new TreeMap<>(line.stream()) : line.labels(), List.of(line), categorizes));
         }
     }
 
-    private final Parameters parameters;
+    private final LokiParameters parameters;
 
     /** @param flags the header {@link LokiApi#FLAGS} */
     public LokiTail(ObjectNode arguments, String flags, Instant now) {
-        parameters = new Parameters(arguments, "", flags, now);
+        parameters = new LokiParameters(arguments, "", flags, now);
     }
 
     /** Whether its messages have the flag {@link LokiApi#CATEGORIZE}. */
@@ -46,9 +46,9 @@ public final class LokiTail {
     }
 
     /** Reads the query, which can take too long for an event loop. Refuses a wrong request with INVALID_ARGUMENT. */
-    public Tail.Form form() {
+    public LiveTailSubscription.Form form() {
         return new Entries(
-                LogQl.parse(parameters.required("query")).pipeline(),
+                LogQlQuery.parse(parameters.required("query")).pipeline(),
                 categorizes(),
                 parameters.limit(),
                 parameters.tailStart());

@@ -1,8 +1,8 @@
 package io.synap.analysis.notification;
 
-import io.synap.analysis.command.Handler;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.store.LogStore;
+import io.synap.analysis.store.LogProjectStore;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,22 +15,22 @@ public final class NotificationCommands {
     public static final String ALERTS = LogCommand.PROJECT + "/alerts";
 
     public static final List<LogCommand> COMMANDS = Stream.of(
-                    ChannelCommands.COMMANDS,
-                    DeliveryCommands.COMMANDS,
-                    SilenceCommands.COMMANDS,
-                    List.of(History.LIST))
+                    NotificationChannelCommands.COMMANDS,
+                    NotificationDeliveryCommands.COMMANDS,
+                    AlertSilenceCommands.COMMANDS,
+                    List.of(AlertHistory.LIST))
             .flatMap(List::stream)
             .toList();
 
     private NotificationCommands() {}
 
     /** @param users gives the ids of the rules of a project that notify a channel */
-    public static Map<LogCommand, Handler> handlers(
-            LogStore store, Channels channels, BiFunction<String, String, List<String>> users) {
-        Map<LogCommand, Handler> all = new HashMap<>(new ChannelCommands(store, channels, users).handlers());
-        all.putAll(new DeliveryCommands(store, channels).handlers());
-        all.putAll(new SilenceCommands(store).handlers());
-        all.put(History.LIST, request -> History.list(store.rooms(request.project()), request));
+    public static Map<LogCommand, LogCommandHandler> handlers(
+            LogProjectStore store, NotificationDispatcher channels, BiFunction<String, String, List<String>> users) {
+        Map<LogCommand, LogCommandHandler> all = new HashMap<>(new NotificationChannelCommands(store, channels, users).handlers());
+        all.putAll(new NotificationDeliveryCommands(store, channels).handlers());
+        all.putAll(new AlertSilenceCommands(store).handlers());
+        all.put(AlertHistory.LIST, request -> AlertHistory.list(store.rooms(request.project()), request));
         return all;
     }
 }

@@ -1,6 +1,6 @@
 /**
- * What follows when a condition holds, whatever the condition is: {@link io.synap.analysis.notification.Tracker} decides
- * what is sent, and {@link io.synap.analysis.notification.Channels} delivers it.
+ * What follows when a condition holds, whatever the condition is: {@link io.synap.analysis.notification.AlertStateTracker} decides
+ * what is sent, and {@link io.synap.analysis.notification.NotificationDispatcher} delivers it.
  */
 @NullMarked
 package io.synap.analysis.notification;

@@ -3,7 +3,7 @@ package io.synap.analysis.pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of one log statement. When the {@link Miner} finds that several patterns are one, the oldest stays and gets
+ * The messages of one log statement. When the {@link PatternMiner} finds that several patterns are one, the oldest stays and gets
  * the wider template; the others lead to it. Confined to the miner's thread.
  */
 public final class LogPattern {
@@ -11,7 +11,7 @@ public final class LogPattern {
      * What the miner needs to continue with a pattern.
      *
      * @param forms the hashes of the first messages that led to it
-     * @param contexts what it has taught {@link Contexts}
+     * @param contexts what it has taught {@link VariableContextHints}
      */
     @SuppressWarnings("ArrayRecordComponent") // It is only written and read.
     record Stored(long number, int[] tokens, long[] forms, long[] contexts) {}
@@ -28,22 +28,22 @@ public final class LogPattern {
     private final long number;
     private final int[] tokens;
     private String pieces;
-    private long[] forms = Longs.NONE;
-    private long[] contexts = Longs.NONE;
+    private long[] forms = HashArrays.NONE;
+    private long[] contexts = HashArrays.NONE;
     private @Nullable LogPattern successor;
     private long lastUse;
     private boolean pinned;
-    /** The size of {@link Contexts} when the miner last looked for merges with it. */
+    /** The size of {@link VariableContextHints} when the miner last looked for merges with it. */
     private int comparedAt = -1;
 
     /** 0 until it is needed. */
     private int bytes;
 
-    LogPattern(Tokens first, long number) {
+    LogPattern(MessageTokens first, long number) {
         this.id = first.hash();
         this.number = number;
         this.tokens = first.toArray();
-        this.pieces = Pieces.join(first.pieces());
+        this.pieces = TokenizedTemplate.join(first.pieces());
     }
 
     LogPattern(long id, String pieces, Stored stored) {
@@ -51,8 +51,8 @@ public final class LogPattern {
         this.number = stored.number();
         this.tokens = stored.tokens();
         this.pieces = pieces;
-        this.forms = Longs.union(Longs.NONE, stored.forms(), FORMS_MAX);
-        this.contexts = Longs.union(Longs.NONE, stored.contexts(), CONTEXTS_MAX);
+        this.forms = HashArrays.union(HashArrays.NONE, stored.forms(), FORMS_MAX);
+        this.contexts = HashArrays.union(HashArrays.NONE, stored.contexts(), CONTEXTS_MAX);
     }
 
     Stored stored() {
@@ -61,7 +61,7 @@ public final class LogPattern {
 
     /** A p and 16 hexadecimal digits. They follow from the first message, so a pattern that is learned again has the same id. */
     public String id() {
-        return Longs.toId(id);
+        return HashArrays.toId(id);
     }
 
     /** How many patterns the miner had created before this one. */
@@ -71,7 +71,7 @@ public final class LogPattern {
 
     /** The message with {@code <*>} for each variable. */
     public String template() {
-        return Pieces.template(pieces);
+        return TokenizedTemplate.template(pieces);
     }
 
     /** The pattern that has this one's messages: itself, or the one that it was merged into. */
@@ -99,7 +99,7 @@ public final class LogPattern {
         return id;
     }
 
-    /** As {@link Pieces} has them. */
+    /** As {@link TokenizedTemplate} has them. */
     String pieces() {
         return pieces;
     }
@@ -109,11 +109,11 @@ public final class LogPattern {
     }
 
     void reachedBy(long hash) {
-        forms = hash == id ? forms : Longs.with(forms, hash, FORMS_MAX);
+        forms = hash == id ? forms : HashArrays.with(forms, hash, FORMS_MAX);
     }
 
     void taught(long context) {
-        contexts = Longs.with(contexts, context, CONTEXTS_MAX);
+        contexts = HashArrays.with(contexts, context, CONTEXTS_MAX);
     }
 
     int taughtCount() {
@@ -137,34 +137,34 @@ public final class LogPattern {
         pinned = wanted;
     }
 
-    /** The positions that have {@link Tokens#ANY}, as bits. */
+    /** The positions that have {@link MessageTokens#ANY}, as bits. */
     long wildcards() {
         long wildcards = 0;
         for (int i = 0; i < tokens.length; i++) {
-            wildcards |= tokens[i] == Tokens.ANY ? 1L << i : 0;
+            wildcards |= tokens[i] == MessageTokens.ANY ? 1L << i : 0;
         }
         return wildcards;
     }
 
     /** Without its forms. */
     long bytes() {
-        bytes = bytes > 0 ? bytes : FIXED_BYTES + Integer.BYTES * tokens.length + Texts.bytes(pieces);
+        bytes = bytes > 0 ? bytes : FIXED_BYTES + Integer.BYTES * tokens.length + PatternStrings.bytes(pieces);
         return bytes;
     }
 
     void mergeInto(LogPattern older) {
         successor = older;
         older.reachedBy(id);
-        older.forms = Longs.union(older.forms, forms, FORMS_MAX);
-        older.contexts = Longs.union(older.contexts, contexts, CONTEXTS_MAX);
+        older.forms = HashArrays.union(older.forms, forms, FORMS_MAX);
+        older.contexts = HashArrays.union(older.contexts, contexts, CONTEXTS_MAX);
     }
 
     /** Lets the tokens vary at the positions whose bits are set. */
     void widen(long positions) {
         for (long rest = positions; rest != 0; rest &= rest - 1) {
-            tokens[Long.numberOfTrailingZeros(rest)] = Tokens.ANY;
+            tokens[Long.numberOfTrailingZeros(rest)] = MessageTokens.ANY;
         }
-        pieces = Pieces.replace(pieces, positions, Tokens.PLACEHOLDER);
+        pieces = TokenizedTemplate.replace(pieces, positions, MessageTokens.PLACEHOLDER);
         bytes = 0;
     }
 }

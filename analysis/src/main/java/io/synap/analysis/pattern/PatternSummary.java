@@ -1,6 +1,6 @@
 package io.synap.analysis.pattern;
 
-import io.synap.analysis.parse.Level;
+import io.synap.analysis.parse.LogEntryLevel;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,7 +32,7 @@ public record PatternSummary(
         @Nullable String splitFrom) {
     /** The least severe first. */
     public static final List<String> LEVELS =
-            Arrays.stream(Level.values()).map(Level::text).toList();
+            Arrays.stream(LogEntryLevel.values()).map(LogEntryLevel::text).toList();
 
     /** @param parts one, or those of a merged pattern */
     static PatternSummary of(List<StoredPattern.Head> parts) {
@@ -52,10 +52,10 @@ public record PatternSummary(
         while (severity > 0 && !levels.containsKey(LEVELS.get(severity))) {
             severity--;
         }
-        Edits edits = head.editsOrNone();
+        PatternEditState edits = head.editsOrNone();
         return new PatternSummary(
                 head.id(),
-                edits.inMerge() ? edits.mergedTemplate() : Pieces.template(head.pieces()),
+                edits.inMerge() ? edits.mergedTemplate() : TokenizedTemplate.template(head.pieces()),
                 edits.name().isEmpty() ? null : edits.name(),
                 count,
                 count == 0 ? null : first,

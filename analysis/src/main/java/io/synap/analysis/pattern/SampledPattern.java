@@ -29,6 +29,6 @@ public record SampledPattern(PatternSummary summary, List<String> ids, Supplier<
         return new SampledPattern(
                 summary,
                 List.copyOf(ids),
-                () -> Statistics.decompress(first.whole().get().statistics()).firstExample());
+                () -> PatternStatistics.decompress(first.whole().get().statistics()).firstExample());
     }
 }

@@ -3,7 +3,7 @@ package io.synap.analysis.pattern;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.ObjectReader;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
  * A pattern as it is stored. The parts of a merged pattern are stored one by one, so that the merge can be undone. Immutable.
  *
  * @param mined null for a pattern that a split has made
- * @param statistics as {@link Statistics#compress} gives them
+ * @param statistics as {@link PatternStatistics#compress} gives them
  */
 @SuppressWarnings("ArrayRecordComponent") // It is only written and read.
 record StoredPattern(Head head, LogPattern.@Nullable Stored mined, byte[] statistics) {
     /**
      * What lists need. It comes first, so that they need not read the rest.
      *
-     * @param pieces as {@link Pieces} has them
+     * @param pieces as {@link TokenizedTemplate} has them
      * @param formerIds of the patterns that it has replaced
      * @param splitFrom the id of the pattern whose split has made it; else empty
      */
@@ -36,28 +36,28 @@ record StoredPattern(Head head, LogPattern.@Nullable Stored mined, byte[] statis
             Map<String, Long> levels,
             List<String> formerIds,
             String splitFrom,
-            @Nullable Edits edits) {
-        Edits editsOrNone() {
-            return Objects.requireNonNullElse(edits, Edits.NONE);
+            @Nullable PatternEditState edits) {
+        PatternEditState editsOrNone() {
+            return Objects.requireNonNullElse(edits, PatternEditState.NONE);
         }
     }
 
-    private static final ObjectReader HEAD = Json.MAPPER.readerFor(Head.class);
+    private static final ObjectReader HEAD = SnakeCaseJson.MAPPER.readerFor(Head.class);
 
     static StoredPattern read(byte[] stored) {
-        return Json.read(stored, StoredPattern.class);
+        return SnakeCaseJson.read(stored, StoredPattern.class);
     }
 
     /** It ends with a line feed. A room then hands it out as text, and does not parse it at each reading. */
     byte[] write() {
-        byte[] json = Json.write(this);
+        byte[] json = SnakeCaseJson.write(this);
         byte[] line = Arrays.copyOf(json, json.length + 1);
         line[json.length] = '\n';
         return line;
     }
 
     static Head readHead(byte[] stored) {
-        try (JsonParser json = Json.MAPPER.createParser(stored)) {
+        try (JsonParser json = SnakeCaseJson.MAPPER.createParser(stored)) {
             json.nextToken();
             while (json.nextToken() == JsonToken.FIELD_NAME) {
                 json.nextToken();

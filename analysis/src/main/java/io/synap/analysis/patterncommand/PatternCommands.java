@@ -2,22 +2,22 @@ package io.synap.analysis.patterncommand;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.classify.Category;
-import io.synap.analysis.classify.PatternClasses;
-import io.synap.analysis.classify.PatternClasses.Classified;
-import io.synap.analysis.classify.Severity;
-import io.synap.analysis.command.Handler;
-import io.synap.analysis.command.Listing;
+import io.synap.analysis.classify.ErrorCategory;
+import io.synap.analysis.classify.CachingPatternClassifier;
+import io.synap.analysis.classify.CachingPatternClassifier.Classified;
+import io.synap.analysis.classify.ErrorSeverity;
+import io.synap.analysis.command.LogCommandHandler;
+import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.Reply;
-import io.synap.analysis.command.Request;
-import io.synap.analysis.command.Right;
-import io.synap.analysis.pattern.Edit;
+import io.synap.analysis.command.LogCommandReply;
+import io.synap.analysis.command.LogCommandRequest;
+import io.synap.analysis.command.ProjectPermission;
+import io.synap.analysis.pattern.PatternEdit;
 import io.synap.analysis.pattern.PatternSummary;
-import io.synap.analysis.pattern.StoredPatterns;
-import io.synap.analysis.store.Checkpoint;
-import io.synap.analysis.store.Control;
-import io.synap.analysis.store.LogStore;
+import io.synap.analysis.pattern.StoredPatternReader;
+import io.synap.analysis.store.ProjectCheckpoint;
+import io.synap.analysis.store.WorkerControlEvent;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
@@ -43,10 +43,10 @@ public final class PatternCommands {
     private static final String SHOWN = "id:string template:string name:any count:integer first_seen_ms:any"
             + " last_seen_ms:any severity:string levels:object ignored:boolean merged:boolean split_variable:any"
             + " split_from:any timeline:array examples:array variables:array parts:array former_ids:array "
-            + PatternClasses.FIELDS;
+            + CachingPatternClassifier.FIELDS;
     private static final String EDITED = "applied:boolean " + SHOWN.replace(":", "?:");
 
-    private static final Listing<Classified> FIELDS = Listing.<Classified>of(
+    private static final ListQuerySchema<Classified> FIELDS = ListQuerySchema.<Classified>of(
                     "id", each -> each.summary().id())
             .text("template", each -> each.summary().template())
             .text("name", each -> each.summary().name())
@@ -62,83 +62,83 @@ public final class PatternCommands {
             .flag("merged", each -> each.summary().merged())
             .integer("split_variable", each -> each.summary().splitVariable())
             .text("split_from", each -> each.summary().splitFrom())
-            .ranked("category", Category.TEXTS, each -> each.brief().category().text())
+            .ranked("category", ErrorCategory.TEXTS, each -> each.brief().category().text())
             .ranked(
                     "class_severity",
-                    Severity.TEXTS,
+                    ErrorSeverity.TEXTS,
                     each -> each.brief().severity().text())
             .share("confidence", each -> each.brief().confidence())
             .searching("template", "name")
             .orderedBy("count", true);
 
     private static final LogCommand LIST = FIELDS.declare(
-            LogCommand.of("logs.list_patterns", Right.READ, "Lists the patterns of a project, the most frequent first.")
+            LogCommand.of("logs.list_patterns", ProjectPermission.READ, "Lists the patterns of a project, the most frequent first.")
                     .at("GET", PATTERNS)
                     .takes("project:string row_cursors?:boolean"));
     private static final LogCommand GET = LogCommand.of(
-                    "logs.get_pattern", Right.READ, "Shows a pattern with its timeline, examples and variables.")
+                    "logs.get_pattern", ProjectPermission.READ, "Shows a pattern with its timeline, examples and variables.")
             .at("GET", PATTERN)
             .takes(ONE)
             .answers(SHOWN);
     private static final LogCommand UPDATE = LogCommand.of(
-                    "logs.update_pattern", Right.CONFIGURE, "Names a pattern, or hides it from lists.")
+                    "logs.update_pattern", ProjectPermission.CONFIGURE, "Names a pattern, or hides it from lists.")
             .at("PATCH", PATTERN)
             .takes(ONE + " name?:string ignored?:boolean")
             .answers(EDITED);
     private static final LogCommand MERGE = LogCommand.of(
-                    "logs.merge_patterns", Right.CONFIGURE, "Makes one pattern of several, with the id of the first.")
+                    "logs.merge_patterns", ProjectPermission.CONFIGURE, "Makes one pattern of several, with the id of the first.")
             .at("POST", PATTERNS + "/merge")
             .takes("project:string ids:array")
             .answers(EDITED);
     private static final LogCommand SPLIT = LogCommand.of(
                     "logs.split_pattern",
-                    Right.CONFIGURE,
+                    ProjectPermission.CONFIGURE,
                     "Gives the values of a variable patterns of their own. Without a variable, it undoes a merge.")
             .at("POST", PATTERN + "/split")
             .takes(ONE + " variable?:integer")
             .answers(EDITED);
     private static final LogCommand UNDO_SPLIT = LogCommand.of(
-                    "logs.undo_split", Right.CONFIGURE, "Joins the patterns that a split at a variable has made.")
+                    "logs.undo_split", ProjectPermission.CONFIGURE, "Joins the patterns that a split at a variable has made.")
             .at("DELETE", PATTERN + "/split")
             .takes(ONE)
             .answers(EDITED);
     private static final LogCommand REMINE = LogCommand.of(
-                    "logs.remine", Right.CONFIGURE, "Finds and counts the patterns again, from the retained records.")
+                    "logs.remine", ProjectPermission.CONFIGURE, "Finds and counts the patterns again, from the retained records.")
             .at("POST", PATTERNS + "/remine")
             .takes("project:string")
             .answers("applied:boolean");
 
     public static final List<LogCommand> COMMANDS = List.of(LIST, GET, UPDATE, MERGE, SPLIT, UNDO_SPLIT, REMINE);
 
-    private final LogStore store;
-    private final PatternClasses classes;
+    private final LogProjectStore store;
+    private final CachingPatternClassifier classes;
 
-    public PatternCommands(LogStore store) {
+    public PatternCommands(LogProjectStore store) {
         this.store = store;
-        this.classes = new PatternClasses(store);
+        this.classes = new CachingPatternClassifier(store);
     }
 
-    public Map<LogCommand, Handler> handlers() {
+    public Map<LogCommand, LogCommandHandler> handlers() {
         return Map.of(
                 LIST, this::list,
-                GET, request -> Reply.of(details(rooms(request), id(request))),
+                GET, request -> LogCommandReply.of(details(rooms(request), id(request))),
                 UPDATE, this::update,
                 MERGE, this::merge,
                 SPLIT, this::split,
-                UNDO_SPLIT, request -> edit(request, Edit.undoSplit(id(request))),
+                UNDO_SPLIT, request -> edit(request, PatternEdit.undoSplit(id(request))),
                 REMINE, this::remine);
     }
 
-    private ProjectRooms rooms(Request request) {
+    private ProjectRooms rooms(LogCommandRequest request) {
         return store.rooms(request.project());
     }
 
-    private static String id(Request request) {
-        return StoredPatterns.checkId(request.text("id"));
+    private static String id(LogCommandRequest request) {
+        return StoredPatternReader.checkId(request.text("id"));
     }
 
     private ObjectNode details(ProjectRooms rooms, String id) {
-        return new StoredPatterns(rooms).details(id, classes.of(rooms.project()).andThen(each -> each.toJson(true)));
+        return new StoredPatternReader(rooms).details(id, classes.of(rooms.project()).andThen(each -> each.toJson(true)));
     }
 
     /** No level has the name of a classified severity, so the values tell which of the two a filter on severity means. */
@@ -148,25 +148,25 @@ public final class PatternCommands {
             String first = value.asText().split(",", -1)[0].toLowerCase(Locale.ROOT);
             String name = each.getKey();
             if (name.matches("severity(__\\w+)?")
-                    && Severity.TEXTS.contains(first)
+                    && ErrorSeverity.TEXTS.contains(first)
                     && !arguments.has("class_" + name)) {
                 arguments.set("class_" + name, arguments.remove(name));
             }
         }
     }
 
-    private Reply list(Request request) {
+    private LogCommandReply list(LogCommandRequest request) {
         renameSeverityFilters(request.arguments());
         ProjectRooms rooms = rooms(request);
-        Checkpoint checkpoint = rooms.checkpoint();
+        ProjectCheckpoint checkpoint = rooms.checkpoint();
         boolean asksForIgnored = request.arguments()
                 .propertyStream()
                 .anyMatch(each ->
                         each.getKey().startsWith("ignored") && !each.getValue().isNull());
-        Stream<Classified> rows = new StoredPatterns(rooms).sampled().map(classes.of(rooms.project()));
-        Reply reply = FIELDS.answer(
+        Stream<Classified> rows = new StoredPatternReader(rooms).sampled().map(classes.of(rooms.project()));
+        LogCommandReply reply = FIELDS.answer(
                 request, rows.filter(each -> asksForIgnored || !each.summary().ignored()), each -> each.toJson(false));
-        ((Reply.Value) reply)
+        ((LogCommandReply.Value) reply)
                 .json()
                 .withObjectProperty("metadata")
                 .put("evicted_patterns", checkpoint.evictedPatterns())
@@ -175,7 +175,7 @@ public final class PatternCommands {
     }
 
     /** When the next record to be mined again was received; null unless that is going on. Offsets have gaps, so they give no share. */
-    private static @Nullable Long reminedUntil(ProjectRooms rooms, Checkpoint checkpoint) {
+    private static @Nullable Long reminedUntil(ProjectRooms rooms, ProjectCheckpoint checkpoint) {
         if (checkpoint.remineOffset() < 0) {
             return null;
         }
@@ -187,54 +187,54 @@ public final class PatternCommands {
                 .orElse(null);
     }
 
-    private Reply update(Request request) {
+    private LogCommandReply update(LogCommandRequest request) {
         // A name that is null is removed, as in a JSON merge patch.
         String name = request.arguments().has("name") ? request.text("name", "").strip() : null;
         if (name == null && !request.has("ignored")) {
-            throw Request.invalid("name or ignored is missing");
+            throw LogCommandRequest.invalid("name or ignored is missing");
         }
         if (name != null && (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl))) {
-            throw Request.invalid("name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
+            throw LogCommandRequest.invalid("name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
         }
-        return edit(request, Edit.update(id(request), name, request.has("ignored") ? request.flag("ignored") : null));
+        return edit(request, PatternEdit.update(id(request), name, request.has("ignored") ? request.flag("ignored") : null));
     }
 
-    private Reply merge(Request request) {
+    private LogCommandReply merge(LogCommandRequest request) {
         JsonNode ids = request.arguments().path("ids");
         if (!ids.isArray()
                 || ids.size() < 2
-                || ids.size() > Edit.PARTS_MAX
+                || ids.size() > PatternEdit.PARTS_MAX
                 || !ids.valueStream().allMatch(JsonNode::isTextual)) {
-            throw Request.invalid("ids must be an array of 2 to " + Edit.PARTS_MAX + " ids of patterns");
+            throw LogCommandRequest.invalid("ids must be an array of 2 to " + PatternEdit.PARTS_MAX + " ids of patterns");
         }
         return edit(
                 request,
-                Edit.merge(ids.valueStream()
-                        .map(each -> StoredPatterns.checkId(each.textValue()))
+                PatternEdit.merge(ids.valueStream()
+                        .map(each -> StoredPatternReader.checkId(each.textValue()))
                         .toList()));
     }
 
-    private Reply split(Request request) {
+    private LogCommandReply split(LogCommandRequest request) {
         int variable = (int) request.integer("variable", 0, 1, VARIABLE_MAX);
-        return edit(request, variable == 0 ? Edit.undoMerge(id(request)) : Edit.split(id(request), variable));
+        return edit(request, variable == 0 ? PatternEdit.undoMerge(id(request)) : PatternEdit.split(id(request), variable));
     }
 
-    private Reply edit(Request request, Edit edit) {
+    private LogCommandReply edit(LogCommandRequest request, PatternEdit edit) {
         ProjectRooms rooms = rooms(request);
-        boolean applied = rooms.control(Control.EDIT, edit.toJson(), WAIT);
+        boolean applied = rooms.control(WorkerControlEvent.EDIT, edit.toJson(), WAIT);
         // Without a worker, a wrong id is refused here.
         ObjectNode details = details(rooms, edit.ids().getFirst());
-        return applied ? Reply.of(details.put("applied", true)) : pending();
+        return applied ? LogCommandReply.of(details.put("applied", true)) : pending();
     }
 
-    private static Reply pending() {
-        return Reply.of(202, Map.of("applied", false));
+    private static LogCommandReply pending() {
+        return LogCommandReply.of(202, Map.of("applied", false));
     }
 
-    private Reply remine(Request request) {
+    private LogCommandReply remine(LogCommandRequest request) {
         ProjectRooms rooms = rooms(request);
-        boolean applied = rooms.control(Control.REMINE, new byte[0], WAIT)
+        boolean applied = rooms.control(WorkerControlEvent.REMINE, new byte[0], WAIT)
                 && rooms.awaitCheckpoint(each -> each.remineOffset() < 0, WAIT).remineOffset() < 0;
-        return applied ? Reply.of(Map.of("applied", true)) : pending();
+        return applied ? LogCommandReply.of(Map.of("applied", true)) : pending();
     }
 }

@@ -1,23 +1,23 @@
 package io.synap.analysis.project;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.alert.Alerts;
-import io.synap.analysis.command.Handler;
-import io.synap.analysis.command.Listing;
+import io.synap.analysis.alert.AlertService;
+import io.synap.analysis.command.LogCommandHandler;
+import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.Reply;
-import io.synap.analysis.command.Request;
-import io.synap.analysis.command.Right;
-import io.synap.analysis.knowledge.Knowledge;
-import io.synap.analysis.share.ShareCommands;
-import io.synap.analysis.source.Sources;
-import io.synap.analysis.store.Catalogue;
-import io.synap.analysis.store.Json;
-import io.synap.analysis.store.LogStore;
-import io.synap.analysis.store.Project;
+import io.synap.analysis.command.LogCommandReply;
+import io.synap.analysis.command.LogCommandRequest;
+import io.synap.analysis.command.ProjectPermission;
+import io.synap.analysis.knowledge.KnowledgeSuggester;
+import io.synap.analysis.share.ShareLinkCommands;
+import io.synap.analysis.source.LogSourceSupervisor;
+import io.synap.analysis.store.MetadataStore;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.LogProjectDefinition;
 import io.synap.analysis.store.ProjectRooms;
-import io.synap.analysis.upload.FileCommands;
-import io.synap.analysis.upload.StoredFile;
+import io.synap.analysis.upload.FileUploadCommands;
+import io.synap.analysis.upload.UploadedFileMetadata;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -45,69 +45,69 @@ public final class ProjectCommands {
     private static final String SHOWN = "id:string name:string description:string time_zone:string retention_ms:integer"
             + " retention_bytes:integer created_ms:integer updated_ms:integer deleted_ms?:integer";
 
-    private static final Listing<Project> FIELDS = Listing.of("id", Project::id)
-            .text("name", Project::name)
-            .text("description", Project::description)
-            .text("time_zone", Project::timeZone)
-            .integer("retention_ms", Project::retentionMillis)
-            .integer("retention_bytes", Project::retentionBytes)
-            .time("created_ms", Project::createdMillis)
-            .time("updated_ms", Project::updatedMillis)
-            .time("deleted_ms", Project::deletedMillis)
+    private static final ListQuerySchema<LogProjectDefinition> FIELDS = ListQuerySchema.of("id", LogProjectDefinition::id)
+            .text("name", LogProjectDefinition::name)
+            .text("description", LogProjectDefinition::description)
+            .text("time_zone", LogProjectDefinition::timeZone)
+            .integer("retention_ms", LogProjectDefinition::retentionMillis)
+            .integer("retention_bytes", LogProjectDefinition::retentionBytes)
+            .time("created_ms", LogProjectDefinition::createdMillis)
+            .time("updated_ms", LogProjectDefinition::updatedMillis)
+            .time("deleted_ms", LogProjectDefinition::deletedMillis)
             .searching("id", "name", "description");
 
     private static final LogCommand CREATE = LogCommand.of(
-                    "logs.create_project", Right.CONFIGURE, "Creates a project of logs.")
+                    "logs.create_project", ProjectPermission.CONFIGURE, "Creates a project of logs.")
             .at("POST", PROJECTS)
             .takes("id?:string " + SETTINGS)
             .answers(SHOWN)
             .status(201);
     private static final LogCommand LIST = FIELDS.declare(
-            LogCommand.of("logs.list_projects", Right.READ, "Lists the projects that the caller may read.")
+            LogCommand.of("logs.list_projects", ProjectPermission.READ, "Lists the projects that the caller may read.")
                     .at("GET", PROJECTS)
                     .takes("deleted?:boolean row_cursors?:boolean"));
-    private static final LogCommand GET = LogCommand.of("logs.get_project", Right.READ, "Shows a project.")
+    private static final LogCommand GET = LogCommand.of("logs.get_project", ProjectPermission.READ, "Shows a project.")
             .at("GET", LogCommand.PROJECT)
             .takes("project:string")
             .answers(SHOWN);
     private static final LogCommand UPDATE = LogCommand.of(
-                    "logs.update_project", Right.CONFIGURE, "Changes those settings of a project that are given.")
+                    "logs.update_project", ProjectPermission.CONFIGURE, "Changes those settings of a project that are given.")
             .at("PUT", LogCommand.PROJECT)
             .takes("project:string " + SETTINGS)
             .answers(SHOWN);
     private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_project", Right.CONFIGURE, "Hides a project, or removes it with all its logs.")
+                    "logs.delete_project", ProjectPermission.CONFIGURE, "Hides a project, or removes it with all its logs.")
             .at("DELETE", LogCommand.PROJECT)
             .takes("project:string hard?:boolean")
             .answers("id:string deleted:boolean removed:boolean");
     private static final LogCommand RESTORE = LogCommand.of(
-                    "logs.restore_project", Right.CONFIGURE, "Restores a project that was deleted softly.")
+                    "logs.restore_project", ProjectPermission.CONFIGURE, "Restores a project that was deleted softly.")
             .at("POST", LogCommand.PROJECT + "/restore")
             .takes("project:string")
             .answers(SHOWN);
     private static final LogCommand STATS = LogCommand.of(
-                    "logs.stats", Right.READ, "Shows the counts, the backlog and the sources of a project.")
+                    "logs.stats", ProjectPermission.READ, "Shows the counts, the backlog and the sources of a project.")
             .at("GET", LogCommand.PROJECT + "/streaming/stats")
             .takes("project:string")
-            .answers(Statistics.SHOWN);
+            .answers(ProjectStatistics.SHOWN);
 
     public static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE, RESTORE, STATS);
 
-    private final LogStore store;
-    private final Catalogue catalogue;
-    private final Sources sources;
-    private final FileCommands files;
-    private final Alerts alerts;
-    private final Knowledge knowledge;
-    private final ShareCommands shares;
+    private final LogProjectStore store;
+    private final MetadataStore catalogue;
+    private final LogSourceSupervisor sources;
+    private final FileUploadCommands files;
+    private final AlertService alerts;
+    private final KnowledgeSuggester knowledge;
+    private final ShareLinkCommands shares;
 
     public ProjectCommands(
-            LogStore store,
-            Sources sources,
-            FileCommands files,
-            Alerts alerts,
-            Knowledge knowledge,
-            ShareCommands shares) {
+            LogProjectStore store,
+            LogSourceSupervisor sources,
+            FileUploadCommands files,
+            AlertService alerts,
+            KnowledgeSuggester knowledge,
+            ShareLinkCommands shares) {
         this.store = store;
         this.catalogue = store.catalogue();
         this.sources = sources;
@@ -117,23 +117,23 @@ public final class ProjectCommands {
         this.shares = shares;
     }
 
-    public Map<LogCommand, Handler> handlers() {
+    public Map<LogCommand, LogCommandHandler> handlers() {
         return Map.ofEntries(
                 Map.entry(CREATE, this::create),
                 Map.entry(LIST, this::list),
-                Map.entry(GET, request -> Reply.of(json(catalogue.project(request.project())))),
+                Map.entry(GET, request -> LogCommandReply.of(json(catalogue.project(request.project())))),
                 Map.entry(UPDATE, this::update),
                 Map.entry(DELETE, request -> delete(request.project(), request.flag("hard"))),
                 Map.entry(RESTORE, this::restore),
-                Map.entry(STATS, request -> Reply.of(Statistics.of(store, request.project()))));
+                Map.entry(STATS, request -> LogCommandReply.of(ProjectStatistics.of(store, request.project()))));
     }
 
-    private Reply create(Request request) {
+    private LogCommandReply create(LogCommandRequest request) {
         String id = request.has("id") ? request.text("id") : idOf(request.text("name", ""));
-        Project project = changed(store.newProject(id), request);
-        request.caller().require(Right.CONFIGURE, id);
+        LogProjectDefinition project = changed(store.newProject(id), request);
+        request.caller().require(ProjectPermission.CONFIGURE, id);
         return catalogue.exclusively(() -> {
-            Optional<Project> other = catalogue.find(Catalogue.PROJECTS, id, "");
+            Optional<LogProjectDefinition> other = catalogue.find(MetadataStore.PROJECTS, id, "");
             if (other.isPresent()) {
                 throw new SynapException(
                         ErrorCode.PROJECT_EXISTS,
@@ -144,22 +144,22 @@ public final class ProjectCommands {
             // A crash during an earlier request can have left some of the rooms.
             new ProjectRooms(store.client(), id).delete();
             store.save(project);
-            return Reply.of(json(project));
+            return LogCommandReply.of(json(project));
         });
     }
 
-    private Reply update(Request request) {
+    private LogCommandReply update(LogCommandRequest request) {
         return catalogue.exclusively(() -> {
-            Project project = changed(catalogue.project(request.project()), request);
+            LogProjectDefinition project = changed(catalogue.project(request.project()), request);
             store.save(project);
-            return Reply.of(json(project));
+            return LogCommandReply.of(json(project));
         });
     }
 
     /** Removes a project with all it has, if it exists and passes the test. Nobody can restore it between the two. */
-    public synchronized boolean removeIf(String id, Predicate<Project> isDue) {
+    public synchronized boolean removeIf(String id, Predicate<LogProjectDefinition> isDue) {
         boolean removes =
-                catalogue.find(Catalogue.PROJECTS, id, "").filter(isDue).isPresent();
+                catalogue.find(MetadataStore.PROJECTS, id, "").filter(isDue).isPresent();
         if (removes) {
             var _ = delete(id, true);
         }
@@ -167,12 +167,12 @@ public final class ProjectCommands {
     }
 
     /** The item of the project goes last, so that the id stays taken and the command can be repeated after a crash. */
-    private synchronized Reply delete(String named, boolean hard) {
+    private synchronized LogCommandReply delete(String named, boolean hard) {
         String id = catalogue.exclusively(() -> {
-            Project project = hard ? alsoDeleted(named) : catalogue.project(named);
+            LogProjectDefinition project = hard ? alsoDeleted(named) : catalogue.project(named);
             if (project.deletedMillis() == 0) {
                 catalogue.put(
-                        Catalogue.PROJECTS,
+                        MetadataStore.PROJECTS,
                         project.id(),
                         "",
                         deletedAt(project, store.clock().millis()));
@@ -187,20 +187,20 @@ public final class ProjectCommands {
             shares.forget(id);
             new ProjectRooms(store.client(), id).delete();
             // One by one, so that other projects can use the metadata store meanwhile.
-            catalogue.list(StoredFile.KIND, id).forEach(file -> catalogue.remove(StoredFile.KIND, id, file.id()));
+            catalogue.list(UploadedFileMetadata.KIND, id).forEach(file -> catalogue.remove(UploadedFileMetadata.KIND, id, file.id()));
             catalogue.removeAll(id);
         }
-        return Reply.of(Json.MAPPER
+        return LogCommandReply.of(SnakeCaseJson.MAPPER
                 .createObjectNode()
                 .put("id", id)
                 .put("deleted", true)
                 .put("removed", hard));
     }
 
-    private synchronized Reply restore(Request request) {
-        Project project = alsoDeleted(request.project());
+    private synchronized LogCommandReply restore(LogCommandRequest request) {
+        LogProjectDefinition project = alsoDeleted(request.project());
         if (project.deletedMillis() == 0) {
-            return Reply.of(json(project));
+            return LogCommandReply.of(json(project));
         }
         ProjectRooms rooms = new ProjectRooms(store.client(), project.id());
         try {
@@ -212,18 +212,18 @@ public final class ProjectCommands {
                             "the project is partly removed; delete it with hard=true again")
                     : failed;
         }
-        Project restored = deletedAt(project, 0);
-        catalogue.put(Catalogue.PROJECTS, restored.id(), "", restored);
+        LogProjectDefinition restored = deletedAt(project, 0);
+        catalogue.put(MetadataStore.PROJECTS, restored.id(), "", restored);
         sources.reconcile(restored.id());
-        return Reply.of(json(restored));
+        return LogCommandReply.of(json(restored));
     }
 
-    private Project alsoDeleted(String id) {
-        return catalogue.find(Catalogue.PROJECTS, id, "").orElseGet(() -> catalogue.project(id));
+    private LogProjectDefinition alsoDeleted(String id) {
+        return catalogue.find(MetadataStore.PROJECTS, id, "").orElseGet(() -> catalogue.project(id));
     }
 
-    private Project deletedAt(Project project, long millis) {
-        return new Project(
+    private LogProjectDefinition deletedAt(LogProjectDefinition project, long millis) {
+        return new LogProjectDefinition(
                 project.id(),
                 project.name(),
                 project.description(),
@@ -243,28 +243,28 @@ public final class ProjectCommands {
                 .replaceAll("[^a-z0-9._]+", "-")
                 .replaceAll("^[._-]+", "");
         if (id.isEmpty()) {
-            throw Request.invalid("a project needs an id, or a name with a Latin letter or a digit");
+            throw LogCommandRequest.invalid("a project needs an id, or a name with a Latin letter or a digit");
         }
         return id.substring(0, Math.min(id.length(), ID_CHARS_MAX)).replaceAll("-$", "");
     }
 
-    private Reply list(Request request) {
+    private LogCommandReply list(LogCommandRequest request) {
         boolean deleted = request.flag("deleted");
         return FIELDS.answer(
                 request,
-                catalogue.list(Catalogue.PROJECTS).stream()
+                catalogue.list(MetadataStore.PROJECTS).stream()
                         .filter(project -> (project.deletedMillis() != 0) == deleted)
-                        .filter(project -> request.caller().may(Right.READ, project.id())),
+                        .filter(project -> request.caller().may(ProjectPermission.READ, project.id())),
                 ProjectCommands::json);
     }
 
     /** With the settings that the request has. */
-    private Project changed(Project project, Request request) {
+    private LogProjectDefinition changed(LogProjectDefinition project, LogCommandRequest request) {
         String name = limited("name", request.text("name", project.name()), NAME_CHARS_MAX);
         if (name.isBlank()) {
-            throw Request.invalid("name must not be empty");
+            throw LogCommandRequest.invalid("name must not be empty");
         }
-        return new Project(
+        return new LogProjectDefinition(
                 project.id(),
                 name,
                 limited("description", request.text("description", project.description()), DESCRIPTION_CHARS_MAX),
@@ -278,7 +278,7 @@ public final class ProjectCommands {
 
     private static String limited(String name, String text, int charsMax) {
         if (text.length() > charsMax) {
-            throw Request.invalid(name + " has at most " + charsMax + " characters");
+            throw LogCommandRequest.invalid(name + " has at most " + charsMax + " characters");
         }
         return text;
     }
@@ -287,12 +287,12 @@ public final class ProjectCommands {
         try {
             return ZoneId.of(name).getId();
         } catch (DateTimeException unknown) {
-            throw Request.invalid("time_zone must be a zone such as UTC, Europe/Berlin or +02:00");
+            throw LogCommandRequest.invalid("time_zone must be a zone such as UTC, Europe/Berlin or +02:00");
         }
     }
 
-    private static ObjectNode json(Project project) {
-        ObjectNode json = Json.MAPPER
+    private static ObjectNode json(LogProjectDefinition project) {
+        ObjectNode json = SnakeCaseJson.MAPPER
                 .createObjectNode()
                 .put("id", project.id())
                 .put("name", project.name())

@@ -2,18 +2,18 @@ package io.synap.analysis.report;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.anomaly.Calculations;
-import io.synap.analysis.command.Handler;
+import io.synap.analysis.anomaly.FullScanRunner;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.Reply;
-import io.synap.analysis.command.Reports;
-import io.synap.analysis.command.Request;
-import io.synap.analysis.command.Right;
-import io.synap.analysis.pattern.StoredPatterns;
-import io.synap.analysis.records.Selection;
+import io.synap.analysis.command.LogCommandReply;
+import io.synap.analysis.command.CompletionNotifier;
+import io.synap.analysis.command.LogCommandRequest;
+import io.synap.analysis.command.ProjectPermission;
+import io.synap.analysis.pattern.StoredPatternReader;
+import io.synap.analysis.records.FilteredRecordScan;
 import io.synap.analysis.store.AnalysisSettings;
-import io.synap.analysis.store.Json;
-import io.synap.analysis.store.LogStore;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.room.RoomInfo;
 import io.synap.protocol.error.ErrorCode;
@@ -44,34 +44,34 @@ public final class AnalysisCommands {
             + " filters:object status:string progress:integer error:any created_ms:integer started_ms:any"
             + " ended_ms:any records:any errors:any anomalies:any score:any result?:object";
 
-    private static final LogCommand START = Selection.declare(
-            LogCommand.of("logs.start_analysis", Right.WRITE, "Starts an analysis of a file, a room or all records.")
+    private static final LogCommand START = FilteredRecordScan.declare(
+            LogCommand.of("logs.start_analysis", ProjectPermission.WRITE, "Starts an analysis of a file, a room or all records.")
                     .at("POST", ANALYSES)
                     .takes("project:string file?:string room?:string name?:string refresh?:boolean wait?:boolean")
                     .answers(SHOWN + " cached:boolean")
                     .status(202));
-    private static final LogCommand LIST = Analysis.FIELDS.declare(
-            LogCommand.of("logs.list_analyses", Right.READ, "Lists the analyses of a project, the newest first.")
+    private static final LogCommand LIST = AnalysisMetadata.FIELDS.declare(
+            LogCommand.of("logs.list_analyses", ProjectPermission.READ, "Lists the analyses of a project, the newest first.")
                     .at("GET", ANALYSES)
                     .takes("project:string deleted?:boolean count?:boolean"));
     public static final LogCommand GET = LogCommand.of(
-                    "logs.get_analysis", Right.READ, "Shows an analysis, with its result if it is completed.")
+                    "logs.get_analysis", ProjectPermission.READ, "Shows an analysis, with its result if it is completed.")
             .at("GET", ANALYSIS)
             .takes(ONE)
             .answers(SHOWN);
     private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_analysis", Right.CONFIGURE, "Cancels an analysis, or deletes one that has ended.")
+                    "logs.delete_analysis", ProjectPermission.CONFIGURE, "Cancels an analysis, or deletes one that has ended.")
             .at("DELETE", ANALYSIS)
             .takes(ONE + " hard?:boolean cancel_only?:boolean")
             .answers("id:string status:string deleted:boolean removed:boolean");
     private static final LogCommand COMPARE = LogCommand.of(
-                    "logs.compare_analyses", Right.READ, "Shows what has changed since an earlier analysis.")
+                    "logs.compare_analyses", ProjectPermission.READ, "Shows what has changed since an earlier analysis.")
             .at("GET", ANALYSIS + "/comparison")
             .takes(ONE + " earlier?:string")
             .answers("id:string earlier:string records:object appeared:array vanished:array changed:array"
                     + " classes:object durations:array partial:boolean");
     private static final LogCommand METRICS = LogCommand.of(
-                    "logs.analysis_metrics", Right.READ, "Shows the counts, the times and the quality of an analysis.")
+                    "logs.analysis_metrics", ProjectPermission.READ, "Shows the counts, the times and the quality of an analysis.")
             .at("GET", "/api/v1/analyses/{id}/metrics")
             .at("GET", "/api/v1/analyses/{id}/performance-metrics")
             .takes("id:string")
@@ -79,23 +79,23 @@ public final class AnalysisCommands {
 
     public static final List<LogCommand> COMMANDS = List.of(START, LIST, GET, DELETE, COMPARE, METRICS);
 
-    private final LogStore store;
-    private final Reports reports;
-    private final Calculations calculations;
+    private final LogProjectStore store;
+    private final CompletionNotifier reports;
+    private final FullScanRunner calculations;
     private final Semaphore waiting = new Semaphore(WAITING_MAX);
-    private volatile @Nullable Runner runner;
+    private volatile @Nullable AnalysisRunner runner;
 
-    public AnalysisCommands(LogStore store, Reports reports, Calculations calculations) {
+    public AnalysisCommands(LogProjectStore store, CompletionNotifier reports, FullScanRunner calculations) {
         this.calculations = calculations;
         this.reports = reports;
         this.store = store;
     }
 
-    public Map<LogCommand, Handler> handlers() {
+    public Map<LogCommand, LogCommandHandler> handlers() {
         return Map.of(
                 START, this::accept,
                 LIST, this::list,
-                GET, request -> Reply.of(shown(find(id(request)))),
+                GET, request -> LogCommandReply.of(shown(find(id(request)))),
                 DELETE, this::delete,
                 COMPARE, this::compare,
                 METRICS, this::metrics);
@@ -104,7 +104,7 @@ public final class AnalysisCommands {
     /** Runs analyses, also those that were interrupted. Further calls do nothing until {@link #stop}. */
     public synchronized void start() {
         if (runner == null) {
-            runner = new Runner(store, reports, calculations);
+            runner = new AnalysisRunner(store, reports, calculations);
         }
     }
 
@@ -120,88 +120,88 @@ public final class AnalysisCommands {
      *
      * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND
      */
-    public Optional<Notice> endOf(AnalysisId id) {
-        Analysis analysis = find(id);
-        return analysis.hasEnded() ? Optional.of(Notice.end(id, Optional.of(analysis))) : Optional.empty();
+    public Optional<AnalysisStatusEvent> endOf(AnalysisId id) {
+        AnalysisMetadata analysis = find(id);
+        return analysis.hasEnded() ? Optional.of(AnalysisStatusEvent.end(id, Optional.of(analysis))) : Optional.empty();
     }
 
-    private Runner runner() {
-        Runner present = runner;
+    private AnalysisRunner runner() {
+        AnalysisRunner present = runner;
         if (present == null) {
             throw new SynapException(ErrorCode.OVERLOADED, "this server does not run analyses at present; retry");
         }
         return present;
     }
 
-    private Ledger ledger(String project) {
-        return new Ledger(store, store.rooms(project).project());
+    private AnalysisStore ledger(String project) {
+        return new AnalysisStore(store, store.rooms(project).project());
     }
 
-    private static AnalysisId id(Request request) {
+    private static AnalysisId id(LogCommandRequest request) {
         return AnalysisId.parse(request.text("id"), request.project());
     }
 
-    private Analysis find(AnalysisId id) {
+    private AnalysisMetadata find(AnalysisId id) {
         return ledger(id.project()).get(id);
     }
 
-    private ObjectNode row(Analysis analysis) {
-        Runner present = runner;
+    private ObjectNode row(AnalysisMetadata analysis) {
+        AnalysisRunner present = runner;
         return analysis.json(present == null ? 0 : present.percent(analysis.id()));
     }
 
-    private ObjectNode shown(Analysis analysis) {
-        Analysis.Outcome outcome = analysis.state().outcome();
+    private ObjectNode shown(AnalysisMetadata analysis) {
+        AnalysisMetadata.Outcome outcome = analysis.state().outcome();
         return outcome == null
                 ? row(analysis)
-                : row(analysis).set("result", new Ledger(store, analysis.project()).report(outcome, ObjectNode.class));
+                : row(analysis).set("result", new AnalysisStore(store, analysis.project()).report(outcome, ObjectNode.class));
     }
 
-    private Reply accept(Request request) {
+    private LogCommandReply accept(LogCommandRequest request) {
         // The answer can be a result.
-        request.caller().require(Right.READ, request.project());
+        request.caller().require(ProjectPermission.READ, request.project());
         ProjectRooms rooms = store.rooms(request.project());
         String name = request.text("name", "").strip();
         if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
-            throw Request.invalid("name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
+            throw LogCommandRequest.invalid("name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
         }
         boolean waits = request.flag("wait");
-        Scope scope = Scope.of(request, store);
+        AnalysisScope scope = AnalysisScope.of(request, store);
         RoomInfo backlog = rooms.backlog();
         // A project without lines has no checkpoint that reaches the end of its input.
         long inputEnd = backlog.length() == 0 ? rooms.checkpoint().inputOffset() : backlog.nextOffset();
         String fingerprint = scope.fingerprint(store, rooms, inputEnd);
-        Ledger ledger = new Ledger(store, rooms.project());
-        Optional<Analysis> same = request.flag("refresh") ? Optional.empty() : ledger.withFingerprint(fingerprint);
+        AnalysisStore analysisStore = new AnalysisStore(store, rooms.project());
+        Optional<AnalysisMetadata> same = request.flag("refresh") ? Optional.empty() : analysisStore.withFingerprint(fingerprint);
         if (same.isPresent()) {
-            Notice.end(AnalysisId.parse(same.get().id()), same)
+            AnalysisStatusEvent.end(AnalysisId.parse(same.get().id()), same)
                     .report(reports, request.caller().recipient());
             store.counters().analysisEnded("cached");
-            return Reply.of(200, shown(same.get()).put("cached", true));
+            return LogCommandReply.of(200, shown(same.get()).put("cached", true));
         }
-        Analysis analysis = new Analysis(
-                ledger.newId().text(), name, scope, inputEnd, store.clock().millis(), Analysis.State.NEW, 0);
-        Job job = runner().accept(analysis, request.caller().recipient());
+        AnalysisMetadata analysis = new AnalysisMetadata(
+                analysisStore.newId().text(), name, scope, inputEnd, store.clock().millis(), AnalysisMetadata.State.NEW, 0);
+        ActiveAnalysis job = runner().accept(analysis, request.caller().recipient());
         if (waits && waiting.tryAcquire()) {
             try {
                 job.await(WAIT);
             } finally {
                 waiting.release();
             }
-            analysis = ledger.find(job.id()).orElse(analysis);
+            analysis = analysisStore.find(job.id()).orElse(analysis);
         }
-        return Reply.of(analysis.hasEnded() ? 200 : 0, shown(analysis).put("cached", false));
+        return LogCommandReply.of(analysis.hasEnded() ? 200 : 0, shown(analysis).put("cached", false));
     }
 
-    private Reply list(Request request) {
-        Ledger ledger = ledger(request.project());
-        Ledger.Use use = ledger.use();
+    private LogCommandReply list(LogCommandRequest request) {
+        AnalysisStore analysisStore = ledger(request.project());
+        AnalysisStore.Use use = analysisStore.use();
         boolean isFirstPage = Stream.of("cursor", "order_by", "order").noneMatch(request::has);
         JsonNode page = null;
         if (isFirstPage && !request.flag("count") && use.count() > LATEST_MAX) {
-            page = latestPage(request, ledger);
+            page = latestPage(request, analysisStore);
         }
-        page = page == null ? page(request, ledger.from(0)) : page;
+        page = page == null ? page(request, analysisStore.from(0)) : page;
         AnalysisSettings limits = store.settings().analyses();
         page.withObjectProperty("metadata")
                 .putObject("kept")
@@ -209,13 +209,13 @@ public final class AnalysisCommands {
                 .put("count_max", limits.countMax())
                 .put("bytes", use.bytes())
                 .put("bytes_max", limits.bytesMax());
-        return Reply.of(page);
+        return LogCommandReply.of(page);
     }
 
     /** Null unless the latest events fill the page with analyses that were accepted after all earlier events. */
-    private @Nullable JsonNode latestPage(Request request, Ledger ledger) {
-        long from = Math.max(0, ledger.end() - LATEST_MAX);
-        JsonNode page = page(request, ledger.from(from));
+    private @Nullable JsonNode latestPage(LogCommandRequest request, AnalysisStore analysisStore) {
+        long from = Math.max(0, analysisStore.end() - LATEST_MAX);
+        JsonNode page = page(request, analysisStore.from(from));
         if (!page.path("metadata").hasNonNull("cursor")
                 || page.path("data")
                         .valueStream()
@@ -227,36 +227,36 @@ public final class AnalysisCommands {
         return page;
     }
 
-    private JsonNode page(Request request, Stream<Analysis> analyses) {
+    private JsonNode page(LogCommandRequest request, Stream<AnalysisMetadata> analyses) {
         boolean deleted = request.flag("deleted");
-        Stream<Analysis> rows = analyses.filter(each -> (each.deletedMs() != 0) == deleted);
-        return ((Reply.Value) Analysis.FIELDS.answer(request, rows, this::row)).json();
+        Stream<AnalysisMetadata> rows = analyses.filter(each -> (each.deletedMs() != 0) == deleted);
+        return ((LogCommandReply.Value) AnalysisMetadata.FIELDS.answer(request, rows, this::row)).json();
     }
 
-    private Reply delete(Request request) {
+    private LogCommandReply delete(LogCommandRequest request) {
         boolean hard = request.flag("hard");
         boolean cancelsOnly = request.flag("cancel_only");
         if (hard && cancelsOnly) {
-            throw Request.invalid("hard and cancel_only exclude each other");
+            throw LogCommandRequest.invalid("hard and cancel_only exclude each other");
         }
         AnalysisId id = id(request);
-        Ledger ledger = ledger(id.project());
-        Runner present = runner();
+        AnalysisStore analysisStore = ledger(id.project());
+        AnalysisRunner present = runner();
         long now = store.clock().millis();
-        Analysis after = ledger.change(id, before -> {
+        AnalysisMetadata after = analysisStore.change(id, before -> {
                     if (before.deletedMs() != 0 && !hard) {
                         throw AnalysisId.notFound(id.text());
                     }
                     return before.hasEnded() && !cancelsOnly
                             ? before.deleted(now)
-                            : before.ended(Analysis.CANCELLED, "it was cancelled", null, now);
+                            : before.ended(AnalysisMetadata.CANCELLED, "it was cancelled", null, now);
                 })
                 .orElseThrow(() -> AnalysisId.notFound(id.text()));
         present.ended(id, Optional.of(after));
         if (hard) {
-            ledger.remove(id);
+            analysisStore.remove(id);
         }
-        return Reply.of(Json.MAPPER
+        return LogCommandReply.of(SnakeCaseJson.MAPPER
                 .createObjectNode()
                 .put("id", id.text())
                 .put("status", after.status())
@@ -264,38 +264,38 @@ public final class AnalysisCommands {
                 .put("removed", hard));
     }
 
-    private Reply compare(Request request) {
-        Analysis later = find(id(request));
-        Ledger ledger = ledger(request.project());
-        Inventory after = ledger.inventory(later.outcome());
-        Analysis earlier = request.has("earlier")
+    private LogCommandReply compare(LogCommandRequest request) {
+        AnalysisMetadata later = find(id(request));
+        AnalysisStore analysisStore = ledger(request.project());
+        AnalysisComparisonInput after = analysisStore.inventory(later.outcome());
+        AnalysisMetadata earlier = request.has("earlier")
                 ? find(AnalysisId.parse(request.text("earlier"), request.project()))
-                : ledger.before(later)
+                : analysisStore.before(later)
                         .orElseThrow(() -> new SynapException(
                                 ErrorCode.ANALYSIS_NOT_FOUND, "no earlier analysis of this kind is completed"));
-        UnaryOperator<String> presentId = new StoredPatterns(store.rooms(request.project())).presentIds();
-        return Reply.of(Comparison.of(later.id(), after, earlier.id(), ledger.inventory(earlier.outcome()), presentId));
+        UnaryOperator<String> presentId = new StoredPatternReader(store.rooms(request.project())).presentIds();
+        return LogCommandReply.of(AnalysisComparison.of(later.id(), after, earlier.id(), analysisStore.inventory(earlier.outcome()), presentId));
     }
 
-    private Reply metrics(Request request) {
+    private LogCommandReply metrics(LogCommandRequest request) {
         AnalysisId id = AnalysisId.parse(request.text("id"));
-        request.caller().require(Right.READ, id.project());
-        Analysis analysis = find(id);
+        request.caller().require(ProjectPermission.READ, id.project());
+        AnalysisMetadata analysis = find(id);
         ObjectNode shown = shown(analysis);
         JsonNode report = shown.path("result");
         ObjectNode json = shown.retain("id", "project", "status");
         json.set("summary", report.get("summary"));
         json.set("quality", report.get("quality"));
-        Analysis.State state = analysis.state();
+        AnalysisMetadata.State state = analysis.state();
         long end = analysis.hasEnded() ? state.endedMs() : store.clock().millis();
         long start = state.startedMs() == 0 ? end : state.startedMs();
-        Analysis.Outcome outcome = state.outcome();
+        AnalysisMetadata.Outcome outcome = state.outcome();
         json.putObject("performance")
                 .put("queued_ms", Math.max(0, start - analysis.createdMs()))
                 .put("running_ms", Math.max(0, end - start))
                 .put("attempts", state.attempts())
                 .put("records_per_second", outcome == null ? null : outcome.records() * 1000 / Math.max(1, end - start))
                 .put("stored_bytes", outcome == null ? null : outcome.bytes());
-        return Reply.of(json);
+        return LogCommandReply.of(json);
     }
 }

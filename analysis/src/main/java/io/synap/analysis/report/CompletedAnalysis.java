@@ -1,7 +1,7 @@
 package io.synap.analysis.report;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.store.LogStore;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.Optional;
@@ -24,19 +24,19 @@ public record CompletedAnalysis(
         ObjectNode filters,
         long createdMs,
         long endedMs,
-        Report report) {
+        AnalysisReport report) {
     /**
      * @param id or {@code latest}
      * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND; INVALID_ARGUMENT if it is not completed
      */
-    public static CompletedAnalysis read(LogStore store, String project, String id) {
+    public static CompletedAnalysis read(LogProjectStore store, String project, String id) {
         if (id.equals("latest")) {
             return latest(store, project)
                     .orElseThrow(() -> new SynapException(
                             ErrorCode.ANALYSIS_NOT_FOUND, "the project has no completed analysis; start one"));
         }
-        Ledger ledger = ledger(store, project);
-        return of(ledger, ledger.get(AnalysisId.parse(id, project)));
+        AnalysisStore analysisStore = ledger(store, project);
+        return of(analysisStore, analysisStore.get(AnalysisId.parse(id, project)));
     }
 
     /**
@@ -44,23 +44,23 @@ public record CompletedAnalysis(
      *
      * @throws SynapException PROJECT_NOT_FOUND
      */
-    public static Optional<CompletedAnalysis> latest(LogStore store, String project) {
-        Ledger ledger = ledger(store, project);
-        return ledger.completed().findFirst().map(found -> of(ledger, found));
+    public static Optional<CompletedAnalysis> latest(LogProjectStore store, String project) {
+        AnalysisStore analysisStore = ledger(store, project);
+        return analysisStore.completed().findFirst().map(found -> of(analysisStore, found));
     }
 
     /** Reads its 2,000 most frequent patterns. */
-    public Inventory inventory(LogStore store) {
-        Ledger ledger = ledger(store, project);
-        return ledger.inventory(ledger.get(AnalysisId.parse(id)).outcome());
+    public AnalysisComparisonInput inventory(LogProjectStore store) {
+        AnalysisStore analysisStore = ledger(store, project);
+        return analysisStore.inventory(analysisStore.get(AnalysisId.parse(id)).outcome());
     }
 
-    private static Ledger ledger(LogStore store, String project) {
-        return new Ledger(store, store.rooms(project).project());
+    private static AnalysisStore ledger(LogProjectStore store, String project) {
+        return new AnalysisStore(store, store.rooms(project).project());
     }
 
-    private static CompletedAnalysis of(Ledger ledger, Analysis analysis) {
-        Scope scope = analysis.scope();
+    private static CompletedAnalysis of(AnalysisStore analysisStore, AnalysisMetadata analysis) {
+        AnalysisScope scope = analysis.scope();
         return new CompletedAnalysis(
                 analysis.id(),
                 analysis.project(),
@@ -71,6 +71,6 @@ public record CompletedAnalysis(
                 scope.filters(),
                 analysis.createdMs(),
                 analysis.state().endedMs(),
-                ledger.report(analysis.outcome(), Report.class));
+                analysisStore.report(analysis.outcome(), AnalysisReport.class));
     }
 }

@@ -1,17 +1,17 @@
 package io.synap.analysis.search;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.Handler;
-import io.synap.analysis.command.Listing;
+import io.synap.analysis.command.LogCommandHandler;
+import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.Reply;
-import io.synap.analysis.command.Request;
-import io.synap.analysis.command.Right;
-import io.synap.analysis.meaning.PatternSearch;
-import io.synap.analysis.records.RecordQuery;
-import io.synap.analysis.store.Catalogue;
-import io.synap.analysis.store.Json;
-import io.synap.analysis.store.LogStore;
+import io.synap.analysis.command.LogCommandReply;
+import io.synap.analysis.command.LogCommandRequest;
+import io.synap.analysis.command.ProjectPermission;
+import io.synap.analysis.meaning.SemanticPatternSearch;
+import io.synap.analysis.records.LogRecordQuery;
+import io.synap.analysis.store.MetadataStore;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
@@ -30,7 +30,7 @@ public final class SavedSearches {
             long createdMs,
             long updatedMs) {}
 
-    private static final Catalogue.Kind<Saved> KIND = new Catalogue.Kind<>("search", Saved.class);
+    private static final MetadataStore.Kind<Saved> KIND = new MetadataStore.Kind<>("search", Saved.class);
 
     private static final int SEARCHES_MAX = 1000;
     private static final int QUERY_BYTES_MAX = 4096;
@@ -41,7 +41,7 @@ public final class SavedSearches {
     private static final Set<String> KEPT =
             Set.of("q", "mode", "patterns", "last_ms", "from", "to", "search", "order", "limit");
 
-    private static final Listing<Saved> FIELDS = Listing.of("id", Saved::id)
+    private static final ListQuerySchema<Saved> FIELDS = ListQuerySchema.of("id", Saved::id)
             .text("name", Saved::name)
             .text("description", Saved::description)
             .time("created_ms", Saved::createdMs)
@@ -54,30 +54,30 @@ public final class SavedSearches {
             "project:string id:string name:string description:string query:object created_ms:integer"
                     + " updated_ms:integer";
 
-    private static final LogCommand CREATE = LogCommand.of("logs.create_search", Right.CONFIGURE, "Saves a search.")
+    private static final LogCommand CREATE = LogCommand.of("logs.create_search", ProjectPermission.CONFIGURE, "Saves a search.")
             .at("POST", ALL)
             .takes("project:string id:string name?:string description?:string query:object")
             .answers(SHOWN)
             .status(201);
     private static final LogCommand LIST =
-            FIELDS.declare(LogCommand.of("logs.list_searches", Right.READ, "Lists the saved searches of a project.")
+            FIELDS.declare(LogCommand.of("logs.list_searches", ProjectPermission.READ, "Lists the saved searches of a project.")
                     .at("GET", ALL)
                     .takes("project:string"));
-    private static final LogCommand GET = LogCommand.of("logs.get_search", Right.READ, "Shows a saved search.")
+    private static final LogCommand GET = LogCommand.of("logs.get_search", ProjectPermission.READ, "Shows a saved search.")
             .at("GET", ONE)
             .takes("project:string id:string")
             .answers(SHOWN);
     private static final LogCommand UPDATE = LogCommand.of(
-                    "logs.update_search", Right.CONFIGURE, "Changes a saved search.")
+                    "logs.update_search", ProjectPermission.CONFIGURE, "Changes a saved search.")
             .at("PUT", ONE)
             .takes("project:string id:string name?:string description?:string query?:object")
             .answers(SHOWN);
     private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_search", Right.CONFIGURE, "Deletes a saved search.")
+                    "logs.delete_search", ProjectPermission.CONFIGURE, "Deletes a saved search.")
             .at("DELETE", ONE)
             .takes("project:string id:string")
             .answers("id:string deleted:boolean");
-    private static final LogCommand RUN = LogCommand.of("logs.run_search", Right.READ, "Runs a saved search.")
+    private static final LogCommand RUN = LogCommand.of("logs.run_search", ProjectPermission.READ, "Runs a saved search.")
             .at("GET", ONE + "/run")
             .takes("project:string id:string from?:any to?:any last_ms?:integer count?:boolean order?:string"
                     + " limit?:integer offset?:integer cursor?:string")
@@ -85,28 +85,28 @@ public final class SavedSearches {
 
     public static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE, RUN);
 
-    private final LogStore store;
-    private final Catalogue catalogue;
+    private final LogProjectStore store;
+    private final MetadataStore catalogue;
     private final SearchCommands searches;
 
-    public SavedSearches(LogStore store, SearchCommands searches) {
+    public SavedSearches(LogProjectStore store, SearchCommands searches) {
         this.store = store;
         this.catalogue = store.catalogue();
         this.searches = searches;
     }
 
-    public Map<LogCommand, Handler> handlers() {
+    public Map<LogCommand, LogCommandHandler> handlers() {
         return Map.of(
                 CREATE, this::create,
                 LIST, this::list,
-                GET, request -> Reply.of(find(request)),
+                GET, request -> LogCommandReply.of(find(request)),
                 UPDATE, this::update,
                 DELETE, this::delete,
                 RUN, this::run);
     }
 
-    private Reply create(Request request) {
-        String id = LogStore.checkId("saved search", request.text("id"));
+    private LogCommandReply create(LogCommandRequest request) {
+        String id = LogProjectStore.checkId("saved search", request.text("id"));
         ObjectNode query = checkedQuery(request);
         return catalogue.exclusively(() -> {
             String project = catalogue.project(request.project()).id();
@@ -122,7 +122,7 @@ public final class SavedSearches {
         });
     }
 
-    private Reply update(Request request) {
+    private LogCommandReply update(LogCommandRequest request) {
         ObjectNode query = request.has("query") ? checkedQuery(request) : null;
         return catalogue.exclusively(() -> {
             Saved before = find(request);
@@ -130,7 +130,7 @@ public final class SavedSearches {
         });
     }
 
-    private Reply save(Request request, Saved before, ObjectNode query) {
+    private LogCommandReply save(LogCommandRequest request, Saved before, ObjectNode query) {
         Saved saved = new Saved(
                 before.project(),
                 before.id(),
@@ -140,63 +140,63 @@ public final class SavedSearches {
                 before.createdMs(),
                 store.clock().millis());
         catalogue.put(KIND, saved.project(), saved.id(), saved);
-        return Reply.of(saved);
+        return LogCommandReply.of(saved);
     }
 
-    private static String text(Request request, String name, String otherwise, int charsMax) {
+    private static String text(LogCommandRequest request, String name, String otherwise, int charsMax) {
         String text = request.text(name, otherwise);
         if (text.length() > charsMax) {
-            throw Request.invalid(name + " has at most " + charsMax + " characters");
+            throw LogCommandRequest.invalid(name + " has at most " + charsMax + " characters");
         }
         return text;
     }
 
     /** Refuses what a search would refuse. */
-    private ObjectNode checkedQuery(Request request) {
+    private ObjectNode checkedQuery(LogCommandRequest request) {
         if (!(request.arguments().get("query") instanceof ObjectNode query)
-                || Json.write(query).length > QUERY_BYTES_MAX) {
-            throw Request.invalid(
+                || SnakeCaseJson.write(query).length > QUERY_BYTES_MAX) {
+            throw LogCommandRequest.invalid(
                     "query must be an object with the arguments of a search, of at most " + QUERY_BYTES_MAX + " bytes");
         }
         query.fieldNames().forEachRemaining(name -> {
             if (name.equals("project")
-                    || !(KEPT.contains(name) || name.contains("__") || RecordQuery.FIELDS.has(name))) {
-                throw Request.invalid("a saved search cannot have the argument '" + name + "'");
+                    || !(KEPT.contains(name) || name.contains("__") || LogRecordQuery.FIELDS.has(name))) {
+                throw LogCommandRequest.invalid("a saved search cannot have the argument '" + name + "'");
             }
         });
-        Request search = with(request, query.deepCopy().put("project", request.project()));
-        var _ = new Page(search);
-        var _ = Question.of(store, search, (_, _) -> PatternSearch.Result.NONE);
+        LogCommandRequest search = with(request, query.deepCopy().put("project", request.project()));
+        var _ = new SearchResultPage(search);
+        var _ = LogSearchQuery.of(store, search, (_, _) -> SemanticPatternSearch.Result.NONE);
         return query.deepCopy();
     }
 
-    private static Request with(Request request, ObjectNode arguments) {
-        return new Request(arguments, request.headers(), request.body(), request.caller(), request.heap());
+    private static LogCommandRequest with(LogCommandRequest request, ObjectNode arguments) {
+        return new LogCommandRequest(arguments, request.headers(), request.body(), request.caller(), request.heap());
     }
 
-    private Saved find(Request request) {
-        String id = LogStore.checkId("saved search", request.text("id"));
+    private Saved find(LogCommandRequest request) {
+        String id = LogProjectStore.checkId("saved search", request.text("id"));
         return catalogue
                 .find(KIND, catalogue.project(request.project()).id(), id)
                 .orElseThrow(() ->
                         new SynapException(ErrorCode.SEARCH_NOT_FOUND, "no saved search has the id '" + id + "'"));
     }
 
-    private Reply list(Request request) {
+    private LogCommandReply list(LogCommandRequest request) {
         return FIELDS.answer(
                 request,
                 catalogue.list(KIND, catalogue.project(request.project()).id()).stream(),
                 saved -> saved);
     }
 
-    private Reply delete(Request request) {
+    private LogCommandReply delete(LogCommandRequest request) {
         Saved saved = find(request);
         catalogue.remove(KIND, saved.project(), saved.id());
-        return Reply.of(Json.MAPPER.createObjectNode().put("id", saved.id()).put("deleted", true));
+        return LogCommandReply.of(SnakeCaseJson.MAPPER.createObjectNode().put("id", saved.id()).put("deleted", true));
     }
 
     /** A range in the request replaces the saved one. */
-    private Reply run(Request request) {
+    private LogCommandReply run(LogCommandRequest request) {
         ObjectNode arguments = find(request).query().deepCopy();
         if (request.has("from") || request.has("to") || request.has("last_ms")) {
             arguments.remove(List.of("from", "to", "last_ms"));

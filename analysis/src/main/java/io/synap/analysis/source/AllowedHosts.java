@@ -67,9 +67,9 @@ public final class AllowedHosts {
 
     /** @throws SynapException if the host of the URL is not allowed */
     public void check(URI url) {
-        if (!isListed(url.getHost(), Network.port(url))) {
+        if (!isListed(url.getHost(), LogSourceNetwork.port(url))) {
             throw new SynapException(
-                    refusal, setting + " does not have the host " + url.getHost() + ":" + Network.port(url));
+                    refusal, setting + " does not have the host " + url.getHost() + ":" + LogSourceNetwork.port(url));
         }
     }
 
@@ -77,7 +77,7 @@ public final class AllowedHosts {
     public InetAddress address(URI url, List<InetAddress> resolved) {
         return resolved.stream()
                 .filter(address -> SPECIAL.stream().noneMatch(range -> range.contains(address))
-                        || isListed(address.getHostAddress(), Network.port(url)))
+                        || isListed(address.getHostAddress(), LogSourceNetwork.port(url)))
                 .findFirst()
                 .orElseThrow(() -> new SynapException(
                         refusal,

@@ -2,10 +2,10 @@ package io.synap.analysis.source;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.analysis.parse.Received;
-import io.synap.analysis.store.Json;
-import io.synap.analysis.store.Problem;
-import io.synap.analysis.store.Source;
+import io.synap.analysis.parse.RawLogLine;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.store.IngestProblem;
+import io.synap.analysis.store.LogSourceDefinition;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Polls a URL, and commits the lines that the answers before did not have. Confined to one thread at a time. */
-final class UrlPoller implements Input {
+final class UrlPoller implements LogSourceInput {
     static final int PART_BYTES = 2 << 20;
 
     private static final long ANSWER_SECONDS_MAX = 15;
@@ -39,13 +39,13 @@ final class UrlPoller implements Input {
      * @param recent the hashes of the last lines
      * @param conditions headers that ask for an answer only if it has changed
      */
-    record Position(Cursor cursor, List<Integer> recent, Map<String, String> conditions) {}
+    record Position(LogFileCursor cursor, List<Integer> recent, Map<String, String> conditions) {}
 
-    private final Source source;
+    private final LogSourceDefinition source;
     private final URI url;
-    private final Allowed allowed;
-    private final Network network;
-    private final Destination to;
+    private final LogSourceAllowlist allowed;
+    private final LogSourceNetwork network;
+    private final LogSourceSink to;
     private final Semaphore requests;
     private final BooleanSupplier isStopped;
     /** Null if it must be read from the project. */
@@ -53,10 +53,10 @@ final class UrlPoller implements Input {
     /** The length of the answer before. */
     private long lengthBefore = -1;
 
-    private Status status = Status.RUNNING;
+    private LogSourceStatus status = LogSourceStatus.RUNNING;
 
     UrlPoller(
-            Source source, Allowed allowed, Network network, Destination to, Memory memory, BooleanSupplier isStopped) {
+            LogSourceDefinition source, LogSourceAllowlist allowed, LogSourceNetwork network, LogSourceSink to, SourceHeapBudget memory, BooleanSupplier isStopped) {
         this.source = source;
         this.url = URI.create(source.url());
         this.allowed = allowed;
@@ -68,8 +68,8 @@ final class UrlPoller implements Input {
 
     @Override
     public long step() throws IOException {
-        status = to.lines().isBacklogFull() ? Status.BACKLOG_FULL : Status.RUNNING;
-        if (status.equals(Status.BACKLOG_FULL)) {
+        status = to.lines().isBacklogFull() ? LogSourceStatus.BACKLOG_FULL : LogSourceStatus.RUNNING;
+        if (status.equals(LogSourceStatus.BACKLOG_FULL)) {
             return source.intervalMillis();
         }
         InetAddress address = allowed.address(url, network.resolve(url.getHost()));
@@ -90,7 +90,7 @@ final class UrlPoller implements Input {
                 before.cursor().offset() < PART_BYTES / 2 ? 0 : before.cursor().partStart();
         Map<String, String> headers = new HashMap<>(source.headers());
         headers.putAll(before.conditions());
-        Network.Response response = await(network.get(url, address, headers, base, PART_BYTES));
+        LogSourceNetwork.Response response = await(network.get(url, address, headers, base, PART_BYTES));
         if (response == null || response.status() == NOT_MODIFIED) {
             return false;
         }
@@ -107,14 +107,14 @@ final class UrlPoller implements Input {
         continues = continues
                 && (isFile(response) || isBetweenLines(part, before.cursor().offset() - base));
         if (!continues && base > 0) {
-            position = new Position(Cursor.START, before.recent(), Map.of());
+            position = new Position(LogFileCursor.START, before.recent(), Map.of());
             return true;
         }
-        commit(response, base, continues ? before.cursor() : Cursor.START, before);
+        commit(response, base, continues ? before.cursor() : LogFileCursor.START, before);
         return response.more();
     }
 
-    private static boolean isFile(Network.Response response) {
+    private static boolean isFile(LogSourceNetwork.Response response) {
         return response.headers().containsKey("last-modified");
     }
 
@@ -126,7 +126,7 @@ final class UrlPoller implements Input {
                 || Character.isISOControl(part.get((int) at));
     }
 
-    private void commit(Network.Response response, long base, Cursor start, Position before) {
+    private void commit(LogSourceNetwork.Response response, long base, LogFileCursor start, Position before) {
         ByteBuffer part = response.body();
         long length = base + part.limit();
         // The last line of a file can be half written, so it waits for one more answer.
@@ -135,13 +135,13 @@ final class UrlPoller implements Input {
         long[] repeated = {start.offset() == 0 ? repeatedLines(part, ends, before.recent()) : 0};
         Deque<Integer> recent = new ArrayDeque<>(length == 0 ? List.of() : before.recent());
         Position stored = before;
-        for (Cursor at = start; ; ) {
-            Destination.Lines lines = to.lines();
-            Cursor next = at.read(part, base, ends, (text, cut) -> {
+        for (LogFileCursor at = start; ; ) {
+            LogSourceSink.Lines lines = to.lines();
+            LogFileCursor next = at.read(part, base, ends, (text, cut) -> {
                 if (!text.isEmpty() && repeated[0]-- <= 0) {
                     remember(recent, text);
-                    lines.add(Received.of(text));
-                    lines.count(Problem.CUT, cut ? 1 : 0);
+                    lines.add(RawLogLine.of(text));
+                    lines.count(IngestProblem.CUT, cut ? 1 : 0);
                 }
             });
             boolean isLast = next.equals(at) || next.offset() == length;
@@ -151,7 +151,7 @@ final class UrlPoller implements Input {
                     next.offset() == length && !response.more() ? conditions(response) : Map.of());
             if (repeated[0] <= 0 && !after.equals(stored)) {
                 position = null;
-                lines.commit(new String(Json.write(after), UTF_8));
+                lines.commit(new String(SnakeCaseJson.write(after), UTF_8));
                 position = after;
                 stored = after;
             }
@@ -167,7 +167,7 @@ final class UrlPoller implements Input {
         Deque<Integer> window = new ArrayDeque<>();
         long[] seen = {0};
         long[] repeated = {0};
-        for (Cursor at = Cursor.START, before = null; !recent.isEmpty() && !at.equals(before); ) {
+        for (LogFileCursor at = LogFileCursor.START, before = null; !recent.isEmpty() && !at.equals(before); ) {
             before = at;
             at = at.read(part, 0, ends, (text, cut) -> {
                 if (!text.isEmpty() && repeated[0] < recent.size()) {
@@ -190,7 +190,7 @@ final class UrlPoller implements Input {
         }
     }
 
-    private static Map<String, String> conditions(Network.Response response) {
+    private static Map<String, String> conditions(LogSourceNetwork.Response response) {
         String tag = response.headers().getOrDefault("etag", "");
         String modified = response.headers().getOrDefault("last-modified", "");
         if (!tag.isEmpty() && tag.length() <= VALIDATOR_CHARS_MAX) {
@@ -206,12 +206,12 @@ final class UrlPoller implements Input {
     private Position stored() {
         String text = to.position();
         return text.isEmpty()
-                ? new Position(Cursor.START, List.of(), Map.of())
-                : Json.read(text.getBytes(UTF_8), Position.class);
+                ? new Position(LogFileCursor.START, List.of(), Map.of())
+                : SnakeCaseJson.read(text.getBytes(UTF_8), Position.class);
     }
 
     /** Null if the source is stopped meanwhile. */
-    private Network.@Nullable Response await(CompletableFuture<Network.Response> answer) throws IOException {
+    private LogSourceNetwork.@Nullable Response await(CompletableFuture<LogSourceNetwork.Response> answer) throws IOException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ANSWER_SECONDS_MAX);
         try {
             while (System.nanoTime() - deadline < 0) {
@@ -227,7 +227,7 @@ final class UrlPoller implements Input {
         } catch (ExecutionException failed) {
             Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
             // A failure of TLS names the fault of the certificate only in its cause.
-            throw new IOException(Status.reasonOf(Objects.requireNonNullElse(cause.getCause(), cause)), failed);
+            throw new IOException(LogSourceStatus.reasonOf(Objects.requireNonNullElse(cause.getCause(), cause)), failed);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return null;
@@ -237,7 +237,7 @@ final class UrlPoller implements Input {
     }
 
     @Override
-    public Status status() {
+    public LogSourceStatus status() {
         return status;
     }
 

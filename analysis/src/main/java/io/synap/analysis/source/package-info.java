@@ -1,6 +1,6 @@
 /**
  * The sources of a project: listeners for syslog and GELF, and files, commands and URLs that the server reads. Start at
- * {@link io.synap.analysis.source.Sources}.
+ * {@link io.synap.analysis.source.LogSourceSupervisor}.
  */
 @NullMarked
 package io.synap.analysis.source;

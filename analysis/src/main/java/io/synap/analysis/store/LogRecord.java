@@ -2,8 +2,8 @@ package io.synap.analysis.store;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import io.synap.analysis.parse.Entry;
-import io.synap.analysis.parse.Level;
+import io.synap.analysis.parse.ParsedLogEntry;
+import io.synap.analysis.parse.LogEntryLevel;
 import io.synap.client.room.RoomEvent;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -21,12 +21,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * An entry with its pattern. An event in the records of a project has those of one {@link Batch}. Immutable.
+ * An entry with its pattern. An event in the records of a project has those of one {@link RawLineBatch}. Immutable.
  *
  * @param patternId empty if it has no pattern
  * @param template as it was when the entry was mined
  */
-public record LogRecord(Entry entry, String patternId, String template, StreamLabels sent) {
+public record LogRecord(ParsedLogEntry entry, String patternId, String template, StreamLabels sent) {
     /** The type of the event. */
     public static final String TYPE = "records";
 
@@ -42,8 +42,8 @@ public record LogRecord(Entry entry, String patternId, String template, StreamLa
     /** A field of the event: the time of receipt in milliseconds, if that is not the time in its stream id. */
     public static final String RECEIVED = "received";
 
-    private static final Map<String, Level> LEVELS =
-            Stream.of(Level.values()).collect(Collectors.toUnmodifiableMap(Level::text, level -> level));
+    private static final Map<String, LogEntryLevel> LEVELS =
+            Stream.of(LogEntryLevel.values()).collect(Collectors.toUnmodifiableMap(LogEntryLevel::text, level -> level));
 
     /** The value of {@link #TIMES}. */
     public static String timesOf(List<LogRecord> records, long receivedMillis) {
@@ -61,14 +61,14 @@ public record LogRecord(Entry entry, String patternId, String template, StreamLa
     }
 
     /** A record whose protocol has no labels. */
-    public LogRecord(Entry entry, String patternId, String template) {
+    public LogRecord(ParsedLogEntry entry, String patternId, String template) {
         this(entry, patternId, template, StreamLabels.NONE);
     }
 
     /** The data of an event. A record has labels and metadata only where they differ from those of the one before it. */
     public static byte[] encode(List<LogRecord> records) {
         StreamLabels[] before = {StreamLabels.NONE};
-        return JsonLines.write(records, (record, json) -> {
+        return CompressedJsonLines.write(records, (record, json) -> {
             record.write(json, before[0]);
             before[0] = record.sent;
         });
@@ -84,22 +84,22 @@ public record LogRecord(Entry entry, String patternId, String template, StreamLa
 
     public static List<LogRecord> decode(byte[] data) {
         StreamLabels[] before = {StreamLabels.NONE};
-        return JsonLines.read(data, json -> {
+        return CompressedJsonLines.read(data, json -> {
             LogRecord record = read(json, before[0]);
             before[0] = record.sent;
             return record;
         });
     }
 
-    /** Takes the records that {@link #decode(byte[], BitSet, Taker)} finds. */
-    public interface Taker {
+    /** Takes the records that {@link #decode(byte[], BitSet, RecordVisitor)} finds. */
+    public interface RecordVisitor {
         /** @param bytes of its JSON */
         void take(int index, LogRecord record, int bytes);
     }
 
     /** Some records of an event, in their order. Of the others it parses only those that they have their labels from. */
-    public static void decode(byte[] data, BitSet indexes, Taker taker) {
-        byte[] lines = JsonLines.decompress(data);
+    public static void decode(byte[] data, BitSet indexes, RecordVisitor recordVisitor) {
+        byte[] lines = CompressedJsonLines.decompress(data);
         // One character for each byte. A quotation mark in a value is escaped, so no value looks like a member.
         String text = new String(lines, StandardCharsets.ISO_8859_1);
         StreamLabels sent = StreamLabels.NONE;
@@ -120,17 +120,17 @@ public record LogRecord(Entry entry, String patternId, String template, StreamLa
                 sent = read(lines, each, sent).sent;
             }
             LogRecord record = read(lines, start, sent);
-            taker.take(index, record, end - start);
+            recordVisitor.take(index, record, end - start);
             sent = record.sent;
             unread = end;
         }
     }
 
     private static LogRecord read(byte[] lines, int start, StreamLabels before) {
-        return JsonLines.readOne(lines, start, json -> read(json, before));
+        return CompressedJsonLines.readOne(lines, start, json -> read(json, before));
     }
 
-    private void write(LineWriter json, StreamLabels before) {
+    private void write(JsonLineWriter json, StreamLabels before) {
         json.raw("{\"body\":").text(entry.body());
         if (entry.timeNanos() != 0) {
             json.raw(",\"time_ns\":").number(entry.timeNanos());
@@ -170,8 +170,8 @@ public record LogRecord(Entry entry, String patternId, String template, StreamLa
         Map<String, String> fields = new HashMap<>();
         String body = "";
         String message = null;
-        String format = Entry.UNPARSED;
-        Level level = Level.UNKNOWN;
+        String format = ParsedLogEntry.UNPARSED;
+        LogEntryLevel level = LogEntryLevel.UNKNOWN;
         String logger = "";
         String thread = "";
         String traceId = "";
@@ -188,7 +188,7 @@ public record LogRecord(Entry entry, String patternId, String template, StreamLa
                 case "body" -> body = json.getText();
                 case "message" -> message = json.getText();
                 case "format" -> format = json.getText();
-                case "level" -> level = LEVELS.getOrDefault(json.getText(), Level.UNKNOWN);
+                case "level" -> level = LEVELS.getOrDefault(json.getText(), LogEntryLevel.UNKNOWN);
                 case "logger" -> logger = json.getText();
                 case "thread" -> thread = json.getText();
                 case "trace_id" -> traceId = json.getText();
@@ -198,18 +198,18 @@ public record LogRecord(Entry entry, String patternId, String template, StreamLa
                 case "time_ns" -> timeNanos = json.getLongValue();
                 case "message_start" -> messageStart = json.getIntValue();
                 case "lines" -> lines = json.getIntValue();
-                case "attributes" -> fields = JsonLines.readMembers(json);
+                case "attributes" -> fields = CompressedJsonLines.readMembers(json);
                 case "labels" ->
                     sent = new StreamLabels(
-                            Collections.unmodifiableSortedMap(new TreeMap<>(JsonLines.readMembers(json))),
+                            Collections.unmodifiableSortedMap(new TreeMap<>(CompressedJsonLines.readMembers(json))),
                             sent.metadata());
-                case "metadata" -> sent = new StreamLabels(sent.labels(), JsonLines.readMembers(json));
+                case "metadata" -> sent = new StreamLabels(sent.labels(), CompressedJsonLines.readMembers(json));
                 default -> json.skipChildren();
             }
         }
         String template = Objects.requireNonNullElse(fields.remove(TEMPLATE), "");
         String text = message == null ? body.substring(messageStart) : message;
-        Entry entry = new Entry(
+        ParsedLogEntry entry = new ParsedLogEntry(
                 body, text, timeNanos, level, logger, thread, traceId, spanId, fields, format, lines, continuation);
         return new LogRecord(entry, patternId, template, sent);
     }

@@ -32,9 +32,9 @@ import java.util.stream.Stream;
 /**
  * The three rooms of a project. Its methods wait for the server. Immutable, thread-safe.
  *
- * <p>The <em>input</em> has {@link Batch}es and {@link Control} events until they are committed. The <em>records</em> have
+ * <p>The <em>input</em> has {@link RawLineBatch}es and {@link WorkerControlEvent} events until they are committed. The <em>records</em> have
  * the {@link LogRecord}s of each batch, with the stream id of that batch. The <em>state</em> is compacted, and has the
- * patterns, the {@link SourceState}s and, as its last event, the {@link Checkpoint}.
+ * patterns, the {@link LogSourceProgress}s and, as its last event, the {@link ProjectCheckpoint}.
  */
 public final class ProjectRooms {
     /** The start of all names of log analysis. The braces keep its rooms in one shard. */
@@ -127,7 +127,7 @@ public final class ProjectRooms {
             // id. The trim removes what such a worker has written since they were created.
             String start = "*";
             for (String room : List.of(input(), records(), state())) {
-                NewEvent<byte[]> mark = NewEvent.of(Json.write(Checkpoint.NONE)).streamId(start);
+                NewEvent<byte[]> mark = NewEvent.of(SnakeCaseJson.write(ProjectCheckpoint.NONE)).streamId(start);
                 PublishedEvent published = rooms.publish(room, mark);
                 var _ = rooms.trim(room, new Trim.BeforeOffset(published.offset()));
                 // Not by the trim, which a reader from offset 0 would see as a gap.
@@ -210,14 +210,14 @@ public final class ProjectRooms {
      * @return false if it is not applied within this time; it will be applied later
      * @throws SynapException if the worker has refused it
      */
-    public boolean control(Control kind, byte[] data, Duration wait) {
+    public boolean control(WorkerControlEvent kind, byte[] data, Duration wait) {
         return awaitCommit(append(List.of(NewEvent.of(data).type(kind.type())), true), wait);
     }
 
     /** As {@link #control}, for an event that is in the input already. */
     public boolean awaitCommit(long offset, Duration wait) {
-        Checkpoint checkpoint = awaitCheckpoint(each -> each.inputOffset() > offset, wait);
-        Checkpoint.Refusal refusal = checkpoint.refusals().get(offset);
+        ProjectCheckpoint checkpoint = awaitCheckpoint(each -> each.inputOffset() > offset, wait);
+        ProjectCheckpoint.Refusal refusal = checkpoint.refusals().get(offset);
         if (refusal != null) {
             throw new SynapException(ErrorCode.valueOf(refusal.code()), refusal.message());
         }
@@ -225,11 +225,11 @@ public final class ProjectRooms {
     }
 
     /** Returns the checkpoint as soon as it is as wanted, or as it is after this time. */
-    public Checkpoint awaitCheckpoint(Predicate<Checkpoint> wanted, Duration wait) {
+    public ProjectCheckpoint awaitCheckpoint(Predicate<ProjectCheckpoint> wanted, Duration wait) {
         long deadline = System.nanoTime() + wait.toNanos();
         while (true) {
             long next = rooms.info(state()).nextOffset();
-            Checkpoint checkpoint = checkpoint();
+            ProjectCheckpoint checkpoint = checkpoint();
             Duration left = Duration.ofMillis((deadline - System.nanoTime()) / 1_000_000);
             if (wanted.test(checkpoint) || !left.isPositive()) {
                 return checkpoint;
@@ -244,10 +244,10 @@ public final class ProjectRooms {
         return rooms.info(input());
     }
 
-    public Checkpoint checkpoint() {
+    public ProjectCheckpoint checkpoint() {
         return checkpointEvent()
-                .map(event -> Json.read(event.value(), Checkpoint.class))
-                .orElse(Checkpoint.NONE);
+                .map(event -> SnakeCaseJson.read(event.value(), ProjectCheckpoint.class))
+                .orElse(ProjectCheckpoint.NONE);
     }
 
     /** A read finds its start first. If the checkpoint there is replaced then, the next one follows after its patterns. */
@@ -275,8 +275,8 @@ public final class ProjectRooms {
     }
 
     /** The states of the sources and files that have delivered something, by id. */
-    public Map<String, SourceState> sources() {
-        Map<String, SourceState> all = new LinkedHashMap<>();
+    public Map<String, LogSourceProgress> sources() {
+        Map<String, LogSourceProgress> all = new LinkedHashMap<>();
         Set<Long> tried = new HashSet<>();
         // An event is missing if a later checkpoint has replaced it. That one tells where it is.
         for (boolean isMissing = true; isMissing; ) {
@@ -284,7 +284,7 @@ public final class ProjectRooms {
             for (long offset : sourceOffsets()) {
                 if (tried.add(offset)) {
                     isMissing |= !unless(ErrorCode.EVENT_NOT_FOUND, () -> {
-                        SourceState found = Json.read(rooms.get(state(), offset).value(), SourceState.class);
+                        LogSourceProgress found = SnakeCaseJson.read(rooms.get(state(), offset).value(), LogSourceProgress.class);
                         all.put(found.source(), found.withoutParsers());
                     });
                 }
@@ -296,7 +296,7 @@ public final class ProjectRooms {
     private List<Long> sourceOffsets() {
         List<Long> offsets = new ArrayList<>();
         checkpointEvent().ifPresent(event -> {
-            Checkpoint last = Json.read(event.value(), Checkpoint.class);
+            ProjectCheckpoint last = SnakeCaseJson.read(event.value(), ProjectCheckpoint.class);
             // The active ones first, because they are replaced soon.
             LongStream.range(event.offset() - last.changedSources(), event.offset())
                     .forEach(offsets::add);
@@ -310,17 +310,17 @@ public final class ProjectRooms {
         // The input first: what leaves it meanwhile is in the state then.
         List<String> waiting = new ArrayList<>();
         events(input(), From.first())
-                .filter(event -> Batch.sourceOf(event).equals(source))
-                .map(Batch::positionOf)
+                .filter(event -> RawLineBatch.sourceOf(event).equals(source))
+                .map(RawLineBatch::positionOf)
                 .filter(Objects::nonNull)
                 .forEach(waiting::add);
         return waiting.isEmpty()
-                ? sources().getOrDefault(source, SourceState.none(source)).position()
+                ? sources().getOrDefault(source, LogSourceProgress.none(source)).position()
                 : waiting.getLast();
     }
 
     private Stream<RoomEvent<byte[]>> patterns(From from) {
-        Checkpoint last = checkpoint();
+        ProjectCheckpoint last = checkpoint();
         return events(state(), from)
                 .filter(event -> event.type().orElse("").equals(PATTERN) && !last.isObsolete(event.offset()));
     }

@@ -1,8 +1,8 @@
 package io.synap.analysis.store;
 
-import io.synap.analysis.parse.Entry;
-import io.synap.analysis.parse.Level;
-import io.synap.analysis.parse.Received;
+import io.synap.analysis.parse.ParsedLogEntry;
+import io.synap.analysis.parse.LogEntryLevel;
+import io.synap.analysis.parse.RawLogLine;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -53,7 +53,7 @@ public record StreamLabels(SortedMap<String, String> labels, Map<String, String>
     private static final List<String> FILE_ATTRIBUTES = List.of("log.file.name");
 
     /**
-     * A {@link Received#stream} that also tells which attributes are labels: their names follow the id, each after a line feed.
+     * A {@link RawLogLine#stream} that also tells which attributes are labels: their names follow the id, each after a line feed.
      * A name has a tab and a value after it if the attribute of that name has another value.
      */
     public static String stream(String id, Map<String, String> labels, Map<String, String> attributes) {
@@ -67,7 +67,7 @@ public record StreamLabels(SortedMap<String, String> labels, Map<String, String>
     }
 
     /** The labels of the line with which an entry starts. */
-    public static StreamLabels of(Received line, Entry entry) {
+    public static StreamLabels of(RawLogLine line, ParsedLogEntry entry) {
         if (line.stream().indexOf('\n') < 0) {
             return NONE;
         }
@@ -103,7 +103,7 @@ public record StreamLabels(SortedMap<String, String> labels, Map<String, String>
     }
 
     /** The labels of the sender, or else the source and what the entry says about its service, host and file. */
-    public SortedMap<String, String> labelsOf(Entry entry, String source) {
+    public SortedMap<String, String> labelsOf(ParsedLogEntry entry, String source) {
         if (!labels.isEmpty()) {
             return labels;
         }
@@ -121,7 +121,7 @@ public record StreamLabels(SortedMap<String, String> labels, Map<String, String>
     }
 
     /** The metadata of the sender, or else all that is known of the entry and is no label. Both have {@link #LEVEL}. */
-    public SortedMap<String, String> metadataOf(Entry entry, Map<String, String> streamLabels) {
+    public SortedMap<String, String> metadataOf(ParsedLogEntry entry, Map<String, String> streamLabels) {
         SortedMap<String, String> all = new TreeMap<>();
         if (labels.isEmpty()) {
             entry.fields().forEach((name, value) -> all.put(name(name), value));
@@ -144,9 +144,9 @@ public record StreamLabels(SortedMap<String, String> labels, Map<String, String>
         return all;
     }
 
-    private static String valueOf(Entry entry, String name) {
+    private static String valueOf(ParsedLogEntry entry, String name) {
         return switch (name) {
-            case "level" -> entry.level() == Level.UNKNOWN ? "" : entry.level().text();
+            case "level" -> entry.level() == LogEntryLevel.UNKNOWN ? "" : entry.level().text();
             case "logger" -> entry.logger();
             case "thread" -> entry.thread();
             case "trace_id" -> entry.traceId();

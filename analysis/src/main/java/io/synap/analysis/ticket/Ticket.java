@@ -1,7 +1,7 @@
 package io.synap.analysis.ticket;
 
-import io.synap.analysis.classify.Severity;
-import io.synap.analysis.command.Listing;
+import io.synap.analysis.classify.ErrorSeverity;
+import io.synap.analysis.command.ListQuerySchema;
 import java.util.List;
 
 /**
@@ -23,11 +23,11 @@ public record Ticket(
         long createdMs,
         long updatedMs) {
     /** Those of errors, without {@code none}. */
-    public static final List<String> SEVERITIES = Severity.TEXTS.subList(1, Severity.TEXTS.size());
+    public static final List<String> SEVERITIES = ErrorSeverity.TEXTS.subList(1, ErrorSeverity.TEXTS.size());
 
     public static final List<String> STATUSES = List.of("open", "in_progress", "resolved", "closed");
 
-    static final Listing<Ticket> FIELDS = Listing.of("id", Ticket::id)
+    static final ListQuerySchema<Ticket> FIELDS = ListQuerySchema.of("id", Ticket::id)
             .text("title", Ticket::title)
             .text("description", Ticket::description)
             .ranked("severity", SEVERITIES, Ticket::severity)

@@ -2,8 +2,8 @@ package io.synap.analysis.job;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.analysis.command.Request;
-import io.synap.analysis.command.Right;
+import io.synap.analysis.command.LogCommandRequest;
+import io.synap.analysis.command.ProjectPermission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.Map;
@@ -11,20 +11,20 @@ import org.junit.jupiter.api.Test;
 
 class JobTypeTest {
     /** It may do everything with queues but configure them. */
-    private static final class Publisher implements Request.Caller {
+    private static final class Publisher implements LogCommandRequest.Caller {
         @Override
-        public boolean may(Right right, String project) {
+        public boolean may(ProjectPermission right, String project) {
             return false;
         }
 
         @Override
-        public void require(Right right, String project) {
+        public void require(ProjectPermission right, String project) {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
         @Override
-        public void requireQueue(Right right, String queue) {
-            if (right == Right.CONFIGURE) {
+        public void requireQueue(ProjectPermission right, String queue) {
+            if (right == ProjectPermission.CONFIGURE) {
                 throw new SynapException(ErrorCode.NO_PERMISSION, "configure on " + queue);
             }
         }
@@ -36,9 +36,9 @@ class JobTypeTest {
     @Test
     void theRightToPublishDoesNotStartAWebhook() {
         JobType webhook = JobType.of("hook", JobType.WEBHOOK, "", "", 0);
-        JobType.of("mail", JobType.WORKER, "", "", 0).require(new Publisher(), Right.WRITE);
-        webhook.require(new Publisher(), Right.READ);
-        assertThatThrownBy(() -> webhook.require(new Publisher(), Right.WRITE))
+        JobType.of("mail", JobType.WORKER, "", "", 0).require(new Publisher(), ProjectPermission.WRITE);
+        webhook.require(new Publisher(), ProjectPermission.READ);
+        assertThatThrownBy(() -> webhook.require(new Publisher(), ProjectPermission.WRITE))
                 .hasMessageContaining("configure on {logs}:jobs:hook");
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.SoftAssertions.assertSoftly;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks the corpus against Loki's own parser and engine, if {@code logcli} is on the PATH. With {@code --stdin} it needs no server.
- * {@link CorpusTest} checks Synap against the same corpus.
+ * {@link LogQlCorpusTest} checks Synap against the same corpus.
  */
 @Tag("nightly")
 final class LogcliTest {
@@ -43,7 +43,7 @@ final class LogcliTest {
 
     @Test
     void lokiAcceptsTheSameQueries() {
-        assertSoftly(softly -> Corpus.queries().forEach(query -> {
+        assertSoftly(softly -> LogQlCorpus.queries().forEach(query -> {
             Answer answer = logcli(query.text(), "fmt");
             // Loki finds the mistakes inside of stages only when it builds the pipeline.
             if (answer.isAccepted() && query.text().startsWith("{")) {
@@ -57,7 +57,7 @@ final class LogcliTest {
 
     @Test
     void lokiGivesTheSameLinesAndLabels() {
-        assertSoftly(softly -> Corpus.runs().forEach(run -> {
+        assertSoftly(softly -> LogQlCorpus.runs().forEach(run -> {
             Answer answer = logcli(
                     String.join("\n", run.lines()) + "\n",
                     "--stdin",
@@ -82,13 +82,13 @@ final class LogcliTest {
 
     @Test
     void lokiCalculatesTheSameValues() {
-        assertSoftly(softly -> Corpus.calculations().forEach((query, value) -> {
+        assertSoftly(softly -> LogQlCorpus.calculations().forEach((query, value) -> {
             Answer answer = logcli("", "--stdin", "instant-query", "--quiet", "--", query);
             String result = !answer.isAccepted()
                     ? answer.output()
                     : json(answer.output())
                             .valueStream()
-                            .map(series -> Labels.text(labels(series.path("metric"))) + " "
+                            .map(series -> LabelSets.text(labels(series.path("metric"))) + " "
                                     + series.at("/value/1").asText())
                             .collect(Collectors.joining("; "));
             softly.assertThat(result).as(query).isEqualTo(value);
@@ -96,7 +96,7 @@ final class LogcliTest {
     }
 
     private static JsonNode json(String text) {
-        return Json.read(text.getBytes(StandardCharsets.UTF_8), JsonNode.class);
+        return SnakeCaseJson.read(text.getBytes(StandardCharsets.UTF_8), JsonNode.class);
     }
 
     private static Map<String, String> labels(JsonNode object) {

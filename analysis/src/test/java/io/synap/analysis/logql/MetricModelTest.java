@@ -35,7 +35,7 @@ final class MetricModelTest {
 
     private final long seed = Long.getLong("synap.seed", System.nanoTime());
     private final Random random = new Random(seed);
-    private final List<Line> lines = new ArrayList<>();
+    private final List<LabeledLogLine> lines = new ArrayList<>();
 
     /** A query with its values at a time. */
     private record Model(String text, Function<Long, Map<Map<String, String>, Double>> at) {}
@@ -45,7 +45,7 @@ final class MetricModelTest {
         // Lines lie on the edges of windows, and a nanosecond before and after them.
         for (int i = 0; i < 180; i++) {
             if (random.nextBoolean()) {
-                lines.add(new Line(
+                lines.add(new LabeledLogLine(
                         (80 + i / 3) * SECOND + i % 3 - 1,
                         "v=" + random.nextInt(-5, 30) + " é".repeat(random.nextInt(3)),
                         Map.of("app", pick(List.of("a", "b", "other"))),
@@ -56,11 +56,11 @@ final class MetricModelTest {
         for (int i = 0; i < 300 * Integer.getInteger("synap.seeds", 1); i++) {
             Model model = random.nextInt(4) == 0 ? binary(aggregated(), aggregated()) : aggregated();
             long start = random.nextInt(85, 125) * SECOND;
-            Steps steps = Steps.of(start, start + random.nextInt(30) * SECOND, random.nextInt(1, 8) * SECOND);
-            ListedLines stored = new ListedLines(lines);
+            QueryTimeSteps steps = QueryTimeSteps.of(start, start + random.nextInt(30) * SECOND, random.nextInt(1, 8) * SECOND);
+            InMemoryLineSource stored = new InMemoryLineSource(lines);
             stored.canCount = random.nextBoolean();
-            List<Series> result =
-                    LogQl.parse(model.text()).metrics(stored, steps).series();
+            List<MetricSeries> result =
+                    LogQlQuery.parse(model.text()).metrics(stored, steps).series();
             for (int step = 0; step < steps.count(); step++) {
                 values += compare(model, result, steps, step);
             }
@@ -68,11 +68,11 @@ final class MetricModelTest {
         assertThat(values).as("seed %d", seed).isGreaterThan(500);
     }
 
-    private int compare(Model model, List<Series> result, Steps steps, int step) {
+    private int compare(Model model, List<MetricSeries> result, QueryTimeSteps steps, int step) {
         Map<Map<String, String>, Double> expected = model.at().apply(steps.nanos(step));
         Map<Map<String, String>, Double> actual = result.stream()
                 .filter(series -> series.has(step))
-                .collect(Collectors.toMap(Series::labels, series -> series.value(step)));
+                .collect(Collectors.toMap(MetricSeries::labels, series -> series.value(step)));
         String place = "seed " + seed + ", step " + step + " of " + steps + ": " + model.text();
         assertThat(actual.keySet()).as(place).isEqualTo(expected.keySet());
         expected.forEach((labels, value) ->
@@ -98,7 +98,7 @@ final class MetricModelTest {
                         groups ? "by (level)" : "");
         return new Model(text, time -> {
             Map<Map<String, String>, List<Double>> samples = new HashMap<>();
-            for (Line line : lines) {
+            for (LabeledLogLine line : lines) {
                 long age = time - offset * SECOND - line.nanos();
                 boolean passes = filter.isEmpty()
                         || (filter.contains("level")

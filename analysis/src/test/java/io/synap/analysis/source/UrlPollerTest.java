@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.synap.analysis.store.Source;
+import io.synap.analysis.store.LogSourceDefinition;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,21 +19,21 @@ class UrlPollerTest {
     private static final Map<String, String> FILE =
             Map.of("last-modified", "Thu, 01 Jan 2026 00:00:00 GMT", "etag", "\"1\"");
 
-    private final FakeProject project = new FakeProject();
-    private final FakeNetwork network = new FakeNetwork();
+    private final FakeLogSourceSink project = new FakeLogSourceSink();
+    private final FakeLogSourceNetwork network = new FakeLogSourceNetwork();
     private UrlPoller poller = poller("logs.example");
 
-    private static Source source(String url) {
-        return new Source("p", "s", "s", "http", "", 0, "", "", "", url, Map.of(), 1000, false, 1, 0);
+    private static LogSourceDefinition source(String url) {
+        return new LogSourceDefinition("p", "s", "s", "http", "", 0, "", "", "", url, Map.of(), 1000, false, 1, 0);
     }
 
     private UrlPoller poller(String... hosts) {
         return new UrlPoller(
                 source("http://logs.example/app.log"),
-                FakeProject.allowing(List.of(), List.of(hosts)),
+                FakeLogSourceSink.allowing(List.of(), List.of(hosts)),
                 network,
                 project,
-                new Memory(),
+                new SourceHeapBudget(),
                 () -> false);
     }
 
@@ -59,7 +59,7 @@ class UrlPollerTest {
     })
     void aHostMustBeListed(String url, String entry, boolean isAllowed) {
         Throwable refusal = catchThrowable(
-                () -> FakeProject.allowing(List.of(), List.of(entry)).check(source(url)));
+                () -> FakeLogSourceSink.allowing(List.of(), List.of(entry)).check(source(url)));
 
         assertThat(refusal == null).isEqualTo(isAllowed);
     }
@@ -98,7 +98,7 @@ class UrlPollerTest {
 
         assertThatThrownBy(() -> poll("")).hasMessageContaining("special address");
         assertThat(network.requests)
-                .extracting(FakeNetwork.Get::address)
+                .extracting(FakeLogSourceNetwork.Get::address)
                 .containsExactly(InetAddress.ofLiteral("10.0.0.7"));
     }
 
@@ -126,7 +126,7 @@ class UrlPollerTest {
     void aLargeFileIsReadInRangesAndFromItsStartAfterARotation() throws IOException {
         String large = ("x".repeat(999) + "\n").repeat(3000);
         poll(large);
-        project.next = FakeProject.Failure.AFTER_STORING;
+        project.next = FakeLogSourceSink.Failure.AFTER_STORING;
         assertThatThrownBy(() -> poll(large + "more\n")).isInstanceOf(SynapException.class);
         poll(large + "more\n");
         assertThat(network.requests.getLast().from()).isGreaterThan(UrlPoller.PART_BYTES);

@@ -2,8 +2,8 @@ package io.synap.analysis.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.analysis.parse.Entry;
-import io.synap.analysis.parse.Level;
+import io.synap.analysis.parse.ParsedLogEntry;
+import io.synap.analysis.parse.LogEntryLevel;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -18,11 +18,11 @@ class LogRecordTest {
         for (int character = 0; character < 0x120; character++) {
             for (int position = 0; position < 18; position++) {
                 String text = "x".repeat(position) + (char) character + "é😀".repeat(position % 3) + " and the rest";
-                Entry entry = new Entry(
+                ParsedLogEntry entry = new ParsedLogEntry(
                         text,
                         position % 2 == 0 ? "rest" : "other",
                         -position,
-                        Level.WARN,
+                        LogEntryLevel.WARN,
                         text,
                         text,
                         "a",
@@ -42,7 +42,7 @@ class LogRecordTest {
     void anyChoiceOfRecordsHasTheLabelsOfThoseBefore() {
         List<LogRecord> records = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
-            Entry entry = new Entry("é\n" + i, "", i, Level.WARN, "", "", "", "", Map.of(), "json", 1, false);
+            ParsedLogEntry entry = new ParsedLogEntry("é\n" + i, "", i, LogEntryLevel.WARN, "", "", "", "", Map.of(), "json", 1, false);
             StreamLabels sent = new StreamLabels(new TreeMap<>(Map.of("app", "a" + i / 3)), Map.of("n", "" + i / 2));
             records.add(new LogRecord(entry, "p1", "", sent));
         }

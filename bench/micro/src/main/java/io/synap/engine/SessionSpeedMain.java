@@ -1,9 +1,9 @@
 package io.synap.engine;
 
-import io.synap.engine.family.Outcome;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.AccessTracking;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.SessionId;
@@ -22,9 +22,9 @@ public final class SessionSpeedMain {
     /** How many requests are unanswered. */
     private static final int IN_FLIGHT = 64;
 
-    private final Engine engine = new Engine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
     private final Shard shard = engine.shard(0);
-    private final Outcome outcome = new Outcome();
+    private final OperationOutcome outcome = new OperationOutcome();
     private final int keys;
     private final int sessions;
     private final long plain;
@@ -38,7 +38,7 @@ public final class SessionSpeedMain {
         plain = arena.allocate(256).address();
         stamped = arena.allocate(256).address();
         key = EncodedOperation.putPrefix(plain, OperationType.SET, 0, KEY_BYTES, VALUE_BYTES, 0, 0);
-        Memory.fill(key, KEY_BYTES + VALUE_BYTES, (byte) 'x');
+        RawMemory.fill(key, KEY_BYTES + VALUE_BYTES, (byte) 'x');
     }
 
     public static void main(String[] arguments) {
@@ -82,7 +82,7 @@ public final class SessionSpeedMain {
     private long sets(boolean inSession) {
         long begin = System.nanoTime();
         for (int i = 0; i < OPERATIONS; i++) {
-            Memory.putLong(key, (i * 0x9e3779b9L) % keys);
+            RawMemory.putLong(key, (i * 0x9e3779b9L) % keys);
             if (inSession) {
                 set(i, new SessionId(0, 1 + i % sessions), ++number);
             } else {
@@ -93,7 +93,7 @@ public final class SessionSpeedMain {
     }
 
     private void set(int value, SessionId session, long at) {
-        Memory.putLong(key + KEY_BYTES, value);
+        RawMemory.putLong(key + KEY_BYTES, value);
         long answeredBelow = Math.max(1, at - (long) IN_FLIGHT * sessions);
         SessionPrefix.copy(plain, stamped, session.high(), session.low(), at, answeredBelow, 0);
         apply(stamped);

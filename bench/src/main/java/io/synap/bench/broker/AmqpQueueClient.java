@@ -19,7 +19,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * RabbitMQ over AMQP 0-9-1 with its official Java client: durable queues of both types, persistent messages, publisher
  * confirms, consumers with prefetch and one multiple ack per batch. Thread-safe.
  */
-public record AmqpQueueClient(Type type) implements MessageClient {
+public record AmqpQueueClient(Type type) implements BrokerClient {
     private static final String DEFAULT_EXCHANGE = "";
     private static final long CONFIRM_TIMEOUT_MILLIS = 60_000;
     private static final AMQP.BasicProperties PERSISTENT =
@@ -49,12 +49,12 @@ public record AmqpQueueClient(Type type) implements MessageClient {
     }
 
     @Override
-    public Publisher publisher(int port, String queue) throws IOException {
+    public BrokerPublisher publisher(int port, String queue) throws IOException {
         return new Confirmed(connect(port), queue);
     }
 
     @Override
-    public Taker taker(int port, String queue, int batch) throws IOException {
+    public BrokerConsumer taker(int port, String queue, int batch) throws IOException {
         return new Prefetched(connect(port), queue, batch);
     }
 
@@ -80,11 +80,11 @@ public record AmqpQueueClient(Type type) implements MessageClient {
     }
 
     /** Waits for the confirms of each batch. Confined to one thread. */
-    private static final class Confirmed implements Publisher {
+    private static final class Confirmed implements BrokerPublisher {
         private final Connection connection;
         private final Channel channel;
         private final String queue;
-        private final byte[] payload = Payload.copy();
+        private final byte[] payload = BenchmarkPayload.copy();
 
         Confirmed(Connection connection, String queue) throws IOException {
             this.connection = connection;
@@ -115,7 +115,7 @@ public record AmqpQueueClient(Type type) implements MessageClient {
      * Counts deliveries on the client library's thread. The taking thread is woken when the prefetch is used up,
      * because no more messages arrive before the ack.
      */
-    private static final class Prefetched implements Taker {
+    private static final class Prefetched implements BrokerConsumer {
         private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
         private final Connection connection;
@@ -177,7 +177,7 @@ public record AmqpQueueClient(Type type) implements MessageClient {
                 if (envelope.isRedeliver()) {
                     failed("a message was delivered twice");
                 }
-                Payload.require(body);
+                BenchmarkPayload.require(body);
                 lastTag = envelope.getDeliveryTag();
                 delivered++;
                 if (delivered == batch) {

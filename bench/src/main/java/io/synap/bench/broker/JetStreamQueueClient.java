@@ -15,23 +15,23 @@ import java.util.List;
  * consumer that all receivers share. A batch is one fetch, and each message is acknowledged explicitly. Thread-safe, no
  * state.
  */
-public final class JetStreamQueueClient implements MessageClient {
+public final class JetStreamQueueClient implements BrokerClient {
     private static final String CONSUMER = "bench";
     private static final Duration WAIT = Duration.ofMillis(100);
 
     @Override
     public void create(int port, String queue) throws IOException, InterruptedException {
-        JetStreamLink.create(port, queue, RetentionPolicy.WorkQueue);
+        JetStreamConnection.create(port, queue, RetentionPolicy.WorkQueue);
     }
 
     @Override
-    public Publisher publisher(int port, String queue) throws IOException, InterruptedException {
-        return JetStreamLink.publisher(port, queue);
+    public BrokerPublisher publisher(int port, String queue) throws IOException, InterruptedException {
+        return JetStreamConnection.publisher(port, queue);
     }
 
     @Override
-    public Taker taker(int port, String queue, int batch) throws IOException, InterruptedException {
-        JetStreamLink link = new JetStreamLink(port);
+    public BrokerConsumer taker(int port, String queue, int batch) throws IOException, InterruptedException {
+        JetStreamConnection link = new JetStreamConnection(port);
         return new Fetcher(
                 link,
                 link.subscribe(
@@ -47,16 +47,16 @@ public final class JetStreamQueueClient implements MessageClient {
 
     @Override
     public long held(int port, String queue) throws IOException, InterruptedException {
-        return JetStreamLink.messages(port, queue);
+        return JetStreamConnection.messages(port, queue);
     }
 
     /** Confined to one thread. */
-    private record Fetcher(JetStreamLink link, JetStreamSubscription subscription, int batch) implements Taker {
+    private record Fetcher(JetStreamConnection link, JetStreamSubscription subscription, int batch) implements BrokerConsumer {
         @Override
         public int take() {
             List<Message> messages = subscription.fetch(batch, WAIT);
             for (Message message : messages) {
-                Payload.require(message.getData());
+                BenchmarkPayload.require(message.getData());
                 message.ack();
             }
             return messages.size();

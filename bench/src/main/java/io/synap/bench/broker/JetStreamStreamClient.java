@@ -14,37 +14,37 @@ import java.util.List;
  * NATS JetStream as an event stream with file storage, with its official Java client. Reading uses a pull consumer
  * without acks. Thread-safe, no state.
  */
-public final class JetStreamStreamClient implements MessageClient {
+public final class JetStreamStreamClient implements BrokerClient {
     @Override
     public void create(int port, String room) throws IOException, InterruptedException {
-        JetStreamLink.create(port, room, RetentionPolicy.Limits);
+        JetStreamConnection.create(port, room, RetentionPolicy.Limits);
     }
 
     @Override
-    public Publisher publisher(int port, String room) throws IOException, InterruptedException {
-        return JetStreamLink.publisher(port, room);
+    public BrokerPublisher publisher(int port, String room) throws IOException, InterruptedException {
+        return JetStreamConnection.publisher(port, room);
     }
 
     @Override
-    public Taker taker(int port, String room, int batch) throws IOException, InterruptedException {
-        return new Reader(new JetStreamLink(port), room, batch);
+    public BrokerConsumer taker(int port, String room, int batch) throws IOException, InterruptedException {
+        return new Reader(new JetStreamConnection(port), room, batch);
     }
 
     @Override
     public long held(int port, String room) throws IOException, InterruptedException {
-        return JetStreamLink.messages(port, room);
+        return JetStreamConnection.messages(port, room);
     }
 
     /** Confined to one thread. */
-    private static final class Reader implements Taker {
+    private static final class Reader implements BrokerConsumer {
         private static final Duration WAIT = Duration.ofMillis(100);
 
-        private final JetStreamLink link;
+        private final JetStreamConnection link;
         private final String room;
         private final int batch;
         private JetStreamSubscription subscription;
 
-        Reader(JetStreamLink link, String room, int batch) throws IOException {
+        Reader(JetStreamConnection link, String room, int batch) throws IOException {
             this.link = link;
             this.room = room;
             this.batch = batch;
@@ -54,7 +54,7 @@ public final class JetStreamStreamClient implements MessageClient {
         @Override
         public int take() throws IOException {
             List<Message> messages = subscription.fetch(batch, WAIT);
-            messages.forEach(message -> Payload.require(message.getData()));
+            messages.forEach(message -> BenchmarkPayload.require(message.getData()));
             if (messages.size() < batch) {
                 subscription.unsubscribe();
                 subscription = fromTheStart(link, room);
@@ -62,7 +62,7 @@ public final class JetStreamStreamClient implements MessageClient {
             return messages.size();
         }
 
-        private static JetStreamSubscription fromTheStart(JetStreamLink link, String room) throws IOException {
+        private static JetStreamSubscription fromTheStart(JetStreamConnection link, String room) throws IOException {
             ConsumerConfiguration unacked =
                     ConsumerConfiguration.builder().ackPolicy(AckPolicy.None).build();
             return link.subscribe(

@@ -6,18 +6,18 @@ import java.io.IOException;
  * Kafka as an event stream: a topic with one partition, because a room has one order. What is published together is
  * one record batch, with {@code acks=all}. Readers belong to no group. Thread-safe, no state.
  */
-public final class KafkaStreamClient implements MessageClient {
+public final class KafkaStreamClient implements BrokerClient {
     @Override
     public void create(int port, String room) throws IOException {
-        try (KafkaLink link = new KafkaLink(port, room)) {
+        try (KafkaConnection link = new KafkaConnection(port, room)) {
             link.create();
         }
     }
 
     @Override
-    public Publisher publisher(int port, String room) throws IOException {
-        KafkaLink link = new KafkaLink(port, room);
-        return new Publisher() {
+    public BrokerPublisher publisher(int port, String room) throws IOException {
+        KafkaConnection link = new KafkaConnection(port, room);
+        return new BrokerPublisher() {
             @Override
             public void publish(int count) throws IOException {
                 link.produce(count);
@@ -31,9 +31,9 @@ public final class KafkaStreamClient implements MessageClient {
     }
 
     @Override
-    public Taker taker(int port, String room, int batch) throws IOException {
-        KafkaLink link = new KafkaLink(port, room);
-        return new Taker() {
+    public BrokerConsumer taker(int port, String room, int batch) throws IOException {
+        KafkaConnection link = new KafkaConnection(port, room);
+        return new BrokerConsumer() {
             @Override
             public int take() throws IOException {
                 return link.fetch(batch);
@@ -48,7 +48,7 @@ public final class KafkaStreamClient implements MessageClient {
 
     @Override
     public long held(int port, String room) throws IOException {
-        try (KafkaLink link = new KafkaLink(port, room)) {
+        try (KafkaConnection link = new KafkaConnection(port, room)) {
             return link.end();
         }
     }

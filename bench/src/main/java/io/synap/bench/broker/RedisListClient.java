@@ -10,7 +10,7 @@ import java.util.concurrent.locks.LockSupport;
  * all messages, then a pipeline of LMOVE to the receiver's list; trimming that list is the ack. Popping messages
  * instead would be cheaper, but a crash of the receiver would lose them. Thread-safe.
  */
-public final class RedisListClient implements MessageClient {
+public final class RedisListClient implements BrokerClient {
     private static final long EMPTY_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
     private final AtomicLong receivers = new AtomicLong();
@@ -21,9 +21,9 @@ public final class RedisListClient implements MessageClient {
     }
 
     @Override
-    public Publisher publisher(int port, String queue) throws IOException {
-        return new RespPublisher(new RespLink(port), (request, count) -> {
-            byte[] payload = Payload.copy();
+    public BrokerPublisher publisher(int port, String queue) throws IOException {
+        return new RespPublisher(new BlockingRespConnection(port), (request, count) -> {
+            byte[] payload = BenchmarkPayload.copy();
             request.begin(2 + count).word("RPUSH").word(queue);
             for (int i = 0; i < count; i++) {
                 request.word(payload);
@@ -33,24 +33,24 @@ public final class RedisListClient implements MessageClient {
     }
 
     @Override
-    public Taker taker(int port, String queue, int batch) throws IOException {
-        return new Mover(new RespLink(port), queue, queue + ":taken:" + receivers.incrementAndGet(), batch);
+    public BrokerConsumer taker(int port, String queue, int batch) throws IOException {
+        return new Mover(new BlockingRespConnection(port), queue, queue + ":taken:" + receivers.incrementAndGet(), batch);
     }
 
     @Override
     public long held(int port, String queue) throws IOException {
-        return RespLink.ask(port, "LLEN", queue);
+        return BlockingRespConnection.ask(port, "LLEN", queue);
     }
 
     /** Confined to one thread. */
-    private static final class Mover implements Taker {
-        private final RespLink link;
+    private static final class Mover implements BrokerConsumer {
+        private final BlockingRespConnection link;
         private final int batch;
         private final String own;
         private final RespRequest trim = new RespRequest();
         private final RespRequest moves = new RespRequest();
 
-        Mover(RespLink link, String queue, String own, int batch) {
+        Mover(BlockingRespConnection link, String queue, String own, int batch) {
             this.link = link;
             this.own = own;
             this.batch = batch;
@@ -66,7 +66,7 @@ public final class RedisListClient implements MessageClient {
             for (int i = 0; i < batch; i++) {
                 int length = link.bulk();
                 if (length >= 0) {
-                    Payload.require(link.bytes(), link.bulkStart(), length);
+                    BenchmarkPayload.require(link.bytes(), link.bulkStart(), length);
                     taken++;
                 }
             }

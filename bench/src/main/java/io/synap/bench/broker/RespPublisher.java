@@ -3,20 +3,20 @@ package io.synap.bench.broker;
 import java.io.IOException;
 
 /** Sends the same encoded request repeatedly and reads its replies. Confined to one thread. */
-final class RespPublisher implements Publisher {
+final class RespPublisher implements BrokerPublisher {
     /** Writes the commands that publish this many messages; returns the number of their replies. */
     @FunctionalInterface
     interface Encoder {
         int encode(RespRequest request, int count);
     }
 
-    private final RespLink link;
+    private final BlockingRespConnection link;
     private final Encoder encoder;
     private final RespRequest prepared = new RespRequest();
     private int preparedCount;
     private int replies;
 
-    RespPublisher(RespLink link, Encoder encoder) {
+    RespPublisher(BlockingRespConnection link, Encoder encoder) {
         this.link = link;
         this.encoder = encoder;
     }

@@ -4,7 +4,7 @@ import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 
 /** The stream commands that Synap and Redis share: XADD, XRANGE, XLEN. Thread-safe, no state. */
-public final class RespStreamClient implements MessageClient {
+public final class RespStreamClient implements BrokerClient {
     private static final String FIELD = "data";
 
     @Override
@@ -13,9 +13,9 @@ public final class RespStreamClient implements MessageClient {
     }
 
     @Override
-    public Publisher publisher(int port, String room) throws IOException {
-        return new RespPublisher(new RespLink(port), (request, count) -> {
-            byte[] payload = Payload.copy();
+    public BrokerPublisher publisher(int port, String room) throws IOException {
+        return new RespPublisher(new BlockingRespConnection(port), (request, count) -> {
+            byte[] payload = BenchmarkPayload.copy();
             for (int i = 0; i < count; i++) {
                 request.begin(5).word("XADD").word(room).word("*").word(FIELD).word(payload);
             }
@@ -24,24 +24,24 @@ public final class RespStreamClient implements MessageClient {
     }
 
     @Override
-    public Taker taker(int port, String room, int batch) throws IOException {
-        return new Walker(new RespLink(port), room, batch);
+    public BrokerConsumer taker(int port, String room, int batch) throws IOException {
+        return new RangeReader(new BlockingRespConnection(port), room, batch);
     }
 
     @Override
     public long held(int port, String room) throws IOException {
-        return RespLink.ask(port, "XLEN", room);
+        return BlockingRespConnection.ask(port, "XLEN", room);
     }
 
     /** Confined to one thread. */
-    private static final class Walker implements Taker {
+    private static final class RangeReader implements BrokerConsumer {
         private static final int ID_BYTES_MAX = 48;
-        private static final byte[] XRANGE = RespLink.ascii("XRANGE");
-        private static final byte[] COUNT = RespLink.ascii("COUNT");
-        private static final byte[] FIRST = RespLink.ascii("-");
-        private static final byte[] END = RespLink.ascii("+");
+        private static final byte[] XRANGE = BlockingRespConnection.ascii("XRANGE");
+        private static final byte[] COUNT = BlockingRespConnection.ascii("COUNT");
+        private static final byte[] FIRST = BlockingRespConnection.ascii("-");
+        private static final byte[] END = BlockingRespConnection.ascii("+");
 
-        private final RespLink link;
+        private final BlockingRespConnection link;
         private final byte[] room;
         private final int batch;
         private final byte[] batchText;
@@ -51,11 +51,11 @@ public final class RespStreamClient implements MessageClient {
         private int afterLength;
         private boolean atStart = true;
 
-        Walker(RespLink link, String room, int batch) {
+        RangeReader(BlockingRespConnection link, String room, int batch) {
             this.link = link;
-            this.room = RespLink.ascii(room);
+            this.room = BlockingRespConnection.ascii(room);
             this.batch = batch;
-            this.batchText = RespLink.ascii(Integer.toString(batch));
+            this.batchText = BlockingRespConnection.ascii(Integer.toString(batch));
             after[0] = '(';
         }
 
@@ -88,7 +88,7 @@ public final class RespStreamClient implements MessageClient {
             require(link.array() == 2);
             require(link.bulk() == FIELD.length());
             int length = link.bulk();
-            Payload.require(link.bytes(), link.bulkStart(), length);
+            BenchmarkPayload.require(link.bytes(), link.bulkStart(), length);
         }
 
         private static void require(boolean asExpected) {

@@ -7,7 +7,7 @@ import java.io.IOException;
  * Synap's queues over RESP. A batch is one QMPUBLISH, one QRECEIVE COUNT and one QACK; a single message is a QPUBLISH.
  * Thread-safe, no state.
  */
-public final class SynapQueueClient implements MessageClient {
+public final class SynapQueueClient implements BrokerClient {
     /** More than a queue ever contains here, because a full queue would return an error. */
     private static final String MAX_LENGTH = "1000000000";
 
@@ -15,16 +15,16 @@ public final class SynapQueueClient implements MessageClient {
 
     @Override
     public void create(int port, String queue) throws IOException {
-        RespLink.run(port, "QCREATE", queue, "MAXLEN", MAX_LENGTH, "NX");
+        BlockingRespConnection.run(port, "QCREATE", queue, "MAXLEN", MAX_LENGTH, "NX");
     }
 
     @Override
-    public Publisher publisher(int port, String queue) throws IOException {
-        return new RespPublisher(new RespLink(port), (request, count) -> encode(request, queue, count));
+    public BrokerPublisher publisher(int port, String queue) throws IOException {
+        return new RespPublisher(new BlockingRespConnection(port), (request, count) -> encode(request, queue, count));
     }
 
     private static int encode(RespRequest request, String queue, int count) {
-        byte[] payload = Payload.copy();
+        byte[] payload = BenchmarkPayload.copy();
         if (count == 1) {
             request.begin(3).word("QPUBLISH").word(queue).word(payload);
             return 1;
@@ -37,29 +37,29 @@ public final class SynapQueueClient implements MessageClient {
     }
 
     @Override
-    public Taker taker(int port, String queue, int batch) throws IOException {
-        return new Receiver(new RespLink(port), queue, batch);
+    public BrokerConsumer taker(int port, String queue, int batch) throws IOException {
+        return new Receiver(new BlockingRespConnection(port), queue, batch);
     }
 
     @Override
     public long held(int port, String queue) throws IOException {
-        return RespLink.ask(port, "QLEN", queue);
+        return BlockingRespConnection.ask(port, "QLEN", queue);
     }
 
     /** Confined to one thread. */
-    private static final class Receiver implements Taker {
+    private static final class Receiver implements BrokerConsumer {
         private static final String WAIT_MILLIS = "100";
-        private static final byte[] QACK = RespLink.ascii("QACK");
+        private static final byte[] QACK = BlockingRespConnection.ascii("QACK");
         /** [receipt, payload, delivery count, priority, published, headers]. */
         private static final int MESSAGE_PARTS = 6;
 
-        private final RespLink link;
+        private final BlockingRespConnection link;
         private final byte[] queueName;
         private final RespRequest receive = new RespRequest();
 
-        Receiver(RespLink link, String queue, int batch) {
+        Receiver(BlockingRespConnection link, String queue, int batch) {
             this.link = link;
-            this.queueName = RespLink.ascii(queue);
+            this.queueName = BlockingRespConnection.ascii(queue);
             receive.command("QRECEIVE", queue, CONSUMER, "COUNT", Integer.toString(batch), "WAIT", WAIT_MILLIS);
         }
 
@@ -86,7 +86,7 @@ public final class SynapQueueClient implements MessageClient {
             int receipt = link.bulk();
             ack.word(link.bytes(), link.bulkStart(), receipt);
             int payload = link.bulk();
-            Payload.require(link.bytes(), link.bulkStart(), payload);
+            BenchmarkPayload.require(link.bytes(), link.bulkStart(), payload);
             long deliveries = link.integer();
             if (deliveries != 1) {
                 throw new MeasurementException("a message was delivered " + deliveries + " times");

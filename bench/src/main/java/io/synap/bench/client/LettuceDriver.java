@@ -8,7 +8,7 @@ import io.lettuce.core.api.async.RedisAsyncCommands;
 import java.util.concurrent.CompletionStage;
 
 /** Lettuce with one connection. Either with its defaults, or with flushing by the caller after many calls. */
-public final class LettuceDriver implements KvDriver {
+public final class LettuceDriver implements KvClientDriver {
     private final RedisClient client;
     private final StatefulRedisConnection<String, String> connection;
     private final RedisAsyncCommands<String, String> commands;

@@ -5,7 +5,7 @@ import io.synap.client.kv.Kv;
 import java.util.concurrent.CompletionStage;
 
 /** Synap's Java client: protobuf over one WebSocket. */
-public final class SynapDriver implements KvDriver {
+public final class SynapDriver implements KvClientDriver {
     private final SynapClient client;
     private final Kv<String> kv;
 

@@ -1,9 +1,9 @@
 package io.synap.bench.guard;
 
-import io.synap.bench.report.Better;
-import io.synap.bench.report.Figure;
-import io.synap.bench.report.Results;
-import io.synap.bench.report.RowResult;
+import io.synap.bench.report.MetricDirection;
+import io.synap.bench.report.BenchmarkMetric;
+import io.synap.bench.report.SuiteResults;
+import io.synap.bench.report.BenchmarkRowResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -19,16 +19,16 @@ public final class RegressionGuard {
 
     /** A guarded metric in both results, and by which fraction its cost has grown (negative: better). */
     public record Finding(String id, String compared, double before, double now, double worseBy) {
-        public Severity severity() {
+        public RegressionSeverity severity() {
             // A drop from 1.00 to 0.80 must count as a quarter, in spite of rounding errors.
-            return Severity.of(worseBy + 1e-9);
+            return RegressionSeverity.of(worseBy + 1e-9);
         }
     }
 
     /** All findings, and the rows that failed or were not measured in the new results. */
     public record Report(List<Finding> findings, List<String> failedRows, List<String> notMeasured) {
-        public Severity worst() {
-            Severity worst = failedRows.isEmpty() ? Severity.FINE : Severity.FAILURE;
+        public RegressionSeverity worst() {
+            RegressionSeverity worst = failedRows.isEmpty() ? RegressionSeverity.FINE : RegressionSeverity.FAILURE;
             for (Finding finding : findings) {
                 worst = finding.severity().compareTo(worst) > 0 ? finding.severity() : worst;
             }
@@ -56,21 +56,21 @@ public final class RegressionGuard {
         }
     }
 
-    public static Report compare(Results baseline, Results current) {
+    public static Report compare(SuiteResults baseline, SuiteResults current) {
         List<Finding> findings = new ArrayList<>();
         List<String> notMeasured = new ArrayList<>();
-        baseline.figures().filter(Figure::guarded).forEach(before -> {
+        baseline.figures().filter(BenchmarkMetric::guarded).forEach(before -> {
             Optional<Finding> finding = current.figure(before.id()).flatMap(now -> compare(before, now));
             finding.ifPresentOrElse(findings::add, () -> notMeasured.add(before.id()));
         });
         List<String> failed = current.rows().stream()
-                .filter(RowResult.Failed.class::isInstance)
-                .map(RowResult::row)
+                .filter(BenchmarkRowResult.Failed.class::isInstance)
+                .map(BenchmarkRowResult::row)
                 .toList();
         return new Report(findings, failed, notMeasured);
     }
 
-    private static Optional<Finding> compare(Figure before, Figure now) {
+    private static Optional<Finding> compare(BenchmarkMetric before, BenchmarkMetric now) {
         boolean ratios = before.ratio().isPresent() && now.ratio().isPresent();
         OptionalDouble old = ratios ? before.ratio() : before.ours().median();
         OptionalDouble recent = ratios ? now.ratio() : now.ours().median();
@@ -78,7 +78,7 @@ public final class RegressionGuard {
             return Optional.empty();
         }
         double factor = recent.getAsDouble() / old.getAsDouble();
-        double worseBy = (before.better() == Better.HIGHER ? 1 / factor : factor) - 1;
+        double worseBy = (before.better() == MetricDirection.HIGHER ? 1 / factor : factor) - 1;
         String compared = ratios ? "ratio" : "own";
         return Optional.of(new Finding(before.id(), compared, old.getAsDouble(), recent.getAsDouble(), worseBy));
     }

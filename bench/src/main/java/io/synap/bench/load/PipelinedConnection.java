@@ -19,14 +19,14 @@ final class PipelinedConnection implements AutoCloseable {
     private final SocketChannel channel;
     private final ByteBuffer out;
     private final ByteBuffer in = ByteBuffer.allocateDirect(READ_BUFFER_BYTES);
-    private final ReplyScanner scanner = new ReplyScanner(this::count);
-    private final Requests requests = new Requests();
+    private final RespReplyScanner scanner = new RespReplyScanner(this::count);
+    private final LoadRequestEncoder requests = new LoadRequestEncoder();
     private int batched;
     private int answered;
     private long nils;
 
     PipelinedConnection(int port, int batchMax) throws IOException {
-        out = ByteBuffer.allocateDirect(batchMax * Requests.REQUEST_BYTES_MAX);
+        out = ByteBuffer.allocateDirect(batchMax * LoadRequestEncoder.REQUEST_BYTES_MAX);
         channel = SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
         channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
     }
@@ -64,9 +64,9 @@ final class PipelinedConnection implements AutoCloseable {
         }
     }
 
-    private void count(Reply.Kind kind) {
+    private void count(ControlCommandReply.Kind kind) {
         answered++;
-        if (kind == Reply.Kind.NIL) {
+        if (kind == ControlCommandReply.Kind.NIL) {
             nils++;
         }
     }

@@ -1,8 +1,8 @@
 package io.synap.bench.load;
 
-import io.synap.bench.system.Children;
+import io.synap.bench.system.ChildProcessRegistry;
 import io.synap.bench.system.MeasurementException;
-import io.synap.bench.system.Tools;
+import io.synap.bench.system.ExecutableFinder;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,16 +20,16 @@ public final class RedisBenchmark {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-    private final Children children;
+    private final ChildProcessRegistry children;
     private final int clients;
     private final List<String> options;
 
-    public RedisBenchmark(Children children, int clients) {
+    public RedisBenchmark(ChildProcessRegistry children, int clients) {
         this(children, clients, List.of());
     }
 
     /** @param options further ones, such as {@code --tls} */
-    public RedisBenchmark(Children children, int clients, List<String> options) {
+    public RedisBenchmark(ChildProcessRegistry children, int clients, List<String> options) {
         this.options = List.copyOf(options);
         this.children = children;
         this.clients = clients;
@@ -37,7 +37,7 @@ public final class RedisBenchmark {
 
     /** Why it cannot be used on this machine; empty if it can. */
     public static Optional<String> obstacle() {
-        return Tools.installed("redis-benchmark") ? Optional.empty() : Optional.of("redis-benchmark is not installed");
+        return ExecutableFinder.installed("redis-benchmark") ? Optional.empty() : Optional.of("redis-benchmark is not installed");
     }
 
     /** Operations per second of one run; {@code operation} is {@code SET} or {@code GET}. */
@@ -78,7 +78,7 @@ public final class RedisBenchmark {
                 "-r",
                 Integer.toString(KEY_SPACE),
                 "-d",
-                Integer.toString(Requests.VALUE_BYTES),
+                Integer.toString(LoadRequestEncoder.VALUE_BYTES),
                 "--csv"));
         command.addAll(options);
         return command;

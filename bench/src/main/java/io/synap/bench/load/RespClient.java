@@ -36,7 +36,7 @@ public final class RespClient implements AutoCloseable {
         }
     }
 
-    public Reply call(String... words) throws IOException {
+    public ControlCommandReply call(String... words) throws IOException {
         StringBuilder request = new StringBuilder("*").append(words.length).append("\r\n");
         for (String word : words) {
             request.append('$')
@@ -52,7 +52,7 @@ public final class RespClient implements AutoCloseable {
 
     /** The answer's text; an error answer throws an exception. */
     public String text(String... words) throws IOException {
-        Reply reply = call(words);
+        ControlCommandReply reply = call(words);
         if (reply.isError()) {
             throw new MeasurementException(String.join(" ", words) + " returned: " + reply.text());
         }
@@ -75,28 +75,28 @@ public final class RespClient implements AutoCloseable {
         return fields;
     }
 
-    private Reply readReply() throws IOException {
+    private ControlCommandReply readReply() throws IOException {
         int type = in.read();
         if (type < 0) {
             throw new EOFException("the server closed the connection");
         }
         String line = readLine();
         return switch (type) {
-            case '+', ':' -> new Reply(Reply.Kind.TEXT, line);
-            case '-' -> new Reply(Reply.Kind.ERROR, line);
-            case '_' -> Reply.NIL;
+            case '+', ':' -> new ControlCommandReply(ControlCommandReply.Kind.TEXT, line);
+            case '-' -> new ControlCommandReply(ControlCommandReply.Kind.ERROR, line);
+            case '_' -> ControlCommandReply.NIL;
             case '$' -> readBulk(Integer.parseInt(line));
             default -> throw new MeasurementException("unexpected reply type " + (char) type);
         };
     }
 
-    private Reply readBulk(int length) throws IOException {
+    private ControlCommandReply readBulk(int length) throws IOException {
         if (length < 0) {
-            return Reply.NIL;
+            return ControlCommandReply.NIL;
         }
         byte[] bytes = new byte[length + 2];
         in.readFully(bytes);
-        return new Reply(Reply.Kind.TEXT, new String(bytes, 0, length, StandardCharsets.ISO_8859_1));
+        return new ControlCommandReply(ControlCommandReply.Kind.TEXT, new String(bytes, 0, length, StandardCharsets.ISO_8859_1));
     }
 
     private String readLine() throws IOException {

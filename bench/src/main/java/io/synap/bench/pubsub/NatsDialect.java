@@ -9,7 +9,7 @@ import java.util.List;
  * The text protocol of NATS: PUB, SUB, MSG. NATS does not answer publishing, so a PING follows each batch; its PONG
  * shows that the server has processed the batch. Thread-safe, no state.
  */
-public final class NatsDialect implements Dialect {
+public final class NatsDialect implements PubSubDialect {
     private static final String CONNECT = """
         CONNECT {"verbose":false,"pedantic":false,"lang":"bench","version":"1","protocol":0}\r
         """;
@@ -19,13 +19,13 @@ public final class NatsDialect implements Dialect {
     private static final int FIRST_SID = 10_000;
 
     @Override
-    public void open(TextLink link) throws IOException {
+    public void open(LineProtocolConnection link) throws IOException {
         link.send(bytes(CONNECT));
         awaitPong(link);
     }
 
     @Override
-    public void subscribe(TextLink link, Subject subject) throws IOException {
+    public void subscribe(LineProtocolConnection link, PubSubTopology subject) throws IOException {
         List<String> names = subject.subscriptions();
         StringBuilder commands = new StringBuilder();
         for (int i = 0; i < names.size(); i++) {
@@ -39,7 +39,7 @@ public final class NatsDialect implements Dialect {
         awaitPong(link);
     }
 
-    private static void awaitPong(TextLink link) throws IOException {
+    private static void awaitPong(LineProtocolConnection link) throws IOException {
         link.send(bytes(PING));
         for (String line = link.line(); !line.equals(PONG.strip()); line = link.line()) {
             if (line.startsWith("-ERR")) {
@@ -67,7 +67,7 @@ public final class NatsDialect implements Dialect {
     }
 
     @Override
-    public byte[] push(Subject subject, int channel, byte[] payload) {
+    public byte[] push(PubSubTopology subject, int channel, byte[] payload) {
         int sid = FIRST_SID + subject.subscriptionOf(channel);
         return message("MSG " + subject.channels().get(channel) + " " + sid, payload);
     }

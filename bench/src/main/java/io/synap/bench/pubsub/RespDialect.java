@@ -6,18 +6,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** The commands PUBLISH, SUBSCRIBE and PSUBSCRIBE of RESP2. Thread-safe, no state. */
-public final class RespDialect implements Dialect {
+public final class RespDialect implements PubSubDialect {
     private static final int NAMES_AT_ONCE = 100;
     /** The lines of {@code *3 $9 subscribe $7 channel :1}. */
     private static final int CONFIRMATION_LINES = 6;
 
     @Override
-    public void open(TextLink link) {
+    public void open(LineProtocolConnection link) {
         // nothing to send
     }
 
     @Override
-    public void subscribe(TextLink link, Subject subject) throws IOException {
+    public void subscribe(LineProtocolConnection link, PubSubTopology subject) throws IOException {
         List<String> names = subject.subscriptions();
         for (int from = 0; from < names.size(); from += NAMES_AT_ONCE) {
             List<String> some = names.subList(from, Math.min(from + NAMES_AT_ONCE, names.size()));
@@ -51,7 +51,7 @@ public final class RespDialect implements Dialect {
     }
 
     @Override
-    public byte[] push(Subject subject, int channel, byte[] payload) {
+    public byte[] push(PubSubTopology subject, int channel, byte[] payload) {
         String name = subject.channels().get(channel);
         if (subject.patterns()) {
             String pattern = subject.subscriptions().get(subject.subscriptionOf(channel));

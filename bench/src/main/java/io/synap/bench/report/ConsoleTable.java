@@ -9,37 +9,37 @@ public final class ConsoleTable {
 
     private ConsoleTable() {}
 
-    public static String render(Results results) {
-        Columns columns = Columns.of(results);
-        Table all = columns.table(results.figures().toList());
+    public static String render(SuiteResults results) {
+        ResultColumns columns = ResultColumns.of(results);
+        ResultTable all = columns.table(results.figures().toList());
         int[] widths = widths(all);
         StringBuilder text = new StringBuilder();
         line(text, GAP, all, all.header(), widths);
-        for (RowResult row : results.rows()) {
+        for (BenchmarkRowResult row : results.rows()) {
             text.append(row.row());
             switch (row) {
-                case RowResult.Measured measured -> {
+                case BenchmarkRowResult.Measured measured -> {
                     text.append('\n');
                     measured.figures().forEach(figure -> line(text, GAP, all, columns.cells(figure), widths));
                     measured.notes()
                             .forEach(note -> text.append(GAP + GAP).append(note).append('\n'));
-                    for (Curve curve : measured.curves()) {
-                        if (!curve.x().equals(Curve.TIME)) {
-                            table(text.append(GAP).append(curve.title()).append('\n'), Table.of(curve));
+                    for (LineChartData curve : measured.curves()) {
+                        if (!curve.x().equals(LineChartData.TIME)) {
+                            table(text.append(GAP).append(curve.title()).append('\n'), ResultTable.of(curve));
                         }
                     }
-                    table(text, Table.of(measured.footprints()));
+                    table(text, ResultTable.of(measured.footprints()));
                 }
-                case RowResult.Skipped skipped ->
+                case BenchmarkRowResult.Skipped skipped ->
                     text.append(": skipped, ").append(skipped.reason()).append('\n');
-                case RowResult.Failed failed ->
+                case BenchmarkRowResult.Failed failed ->
                     text.append(": FAILED, ").append(failed.reason()).append('\n');
             }
         }
         return text.append(results.machine().line()).append('\n').toString();
     }
 
-    private static void table(StringBuilder text, Table table) {
+    private static void table(StringBuilder text, ResultTable table) {
         if (!table.lines().isEmpty()) {
             int[] widths = widths(table);
             line(text, GAP + GAP, table, table.header(), widths);
@@ -47,7 +47,7 @@ public final class ConsoleTable {
         }
     }
 
-    private static int[] widths(Table table) {
+    private static int[] widths(ResultTable table) {
         int[] widths = table.header().stream().mapToInt(String::length).toArray();
         for (List<String> cells : table.lines()) {
             Arrays.setAll(widths, i -> Math.max(widths[i], cells.get(i).length()));
@@ -55,7 +55,7 @@ public final class ConsoleTable {
         return widths;
     }
 
-    private static void line(StringBuilder text, String indent, Table table, List<String> cells, int[] widths) {
+    private static void line(StringBuilder text, String indent, ResultTable table, List<String> cells, int[] widths) {
         StringBuilder line = new StringBuilder(indent);
         for (int i = 0; i < widths.length; i++) {
             if (widths[i] > 0) {

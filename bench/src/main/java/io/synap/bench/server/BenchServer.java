@@ -23,7 +23,7 @@ public final class BenchServer implements AutoCloseable {
     private final int httpPort;
     private final Optional<ChildProcess> child;
     /** Only for servers that do not support RESP. */
-    private final Optional<Greeting> greeting;
+    private final Optional<ReadinessHandshake> greeting;
 
     private OptionalLong pid;
     private boolean asked = true;
@@ -36,7 +36,7 @@ public final class BenchServer implements AutoCloseable {
             int port,
             int httpPort,
             Optional<ChildProcess> child,
-            Optional<Greeting> greeting,
+            Optional<ReadinessHandshake> greeting,
             OptionalLong pid) {
         this.name = name;
         this.port = port;
@@ -51,7 +51,7 @@ public final class BenchServer implements AutoCloseable {
     }
 
     /** A server that does not support RESP. The child process must be the server itself, not a launcher. */
-    static BenchServer greeting(String name, int port, ChildProcess child, Greeting greeting) {
+    static BenchServer greeting(String name, int port, ChildProcess child, ReadinessHandshake greeting) {
         return new BenchServer(name, port, 0, Optional.of(child), Optional.of(greeting), OptionalLong.of(child.pid()));
     }
 
@@ -152,7 +152,7 @@ public final class BenchServer implements AutoCloseable {
 
     /** The value of a line in Synap's {@code /metrics}; the series is its name with labels, exactly as shown there. */
     public double metric(String series) throws IOException {
-        return MetricsPage.value(httpPort, series);
+        return MetricsScraper.value(httpPort, series);
     }
 
     public long keys() throws IOException {
@@ -163,13 +163,13 @@ public final class BenchServer implements AutoCloseable {
 
     /** Waits until the server reports that it is ready, if it does so, and answers requests. */
     public void awaitReady(Duration timeout) throws InterruptedException {
-        if (child.isPresent() && name.equals(SynapSource.NAME)) {
+        if (child.isPresent() && name.equals(SynapLauncher.NAME)) {
             child.get().awaitReadyLine(timeout);
         }
         if (greeting.isPresent()) {
-            FirstAnswer.awaitGreeting(this, greeting.get(), timeout);
+            StartupTimeProbe.awaitGreeting(this, greeting.get(), timeout);
         } else if (asked) {
-            FirstAnswer.await(this, FirstAnswer.PING, timeout);
+            StartupTimeProbe.await(this, StartupTimeProbe.PING, timeout);
         }
     }
 

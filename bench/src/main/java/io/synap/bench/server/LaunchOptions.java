@@ -12,13 +12,13 @@ import java.util.stream.Stream;
  * @param settings settings for Synap only, as {@code path=value}
  */
 public record LaunchOptions(
-        Persistence persistence,
+        PersistenceMode persistence,
         Path dataFolder,
         List<String> javaOptions,
         List<String> redisOptions,
         List<String> settings) {
 
-    public static LaunchOptions of(Persistence persistence, Path dataFolder) {
+    public static LaunchOptions of(PersistenceMode persistence, Path dataFolder) {
         return new LaunchOptions(persistence, dataFolder, List.of(), List.of(), List.of());
     }
 

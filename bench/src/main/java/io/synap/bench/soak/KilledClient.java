@@ -1,7 +1,7 @@
 package io.synap.bench.soak;
 
 import io.synap.bench.system.ChildProcess;
-import io.synap.bench.system.Children;
+import io.synap.bench.system.ChildProcessRegistry;
 import io.synap.client.SynapClient;
 import io.synap.client.live.Live;
 import io.synap.client.room.From;
@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
  * A client in a process of its own, which is killed while it holds messages of a queue and events of a group. Other
  * consumers must get them. Confined to its runner's thread.
  */
-record KilledClient(Run run, Children children, String queue, String room) implements Load {
+record KilledClient(SoakContext run, ChildProcessRegistry children, String queue, String room) implements SoakLoad {
     static final double STEPS_PER_SECOND = 1 / 20.0;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -34,11 +34,11 @@ record KilledClient(Run run, Children children, String queue, String room) imple
                 KilledClient.class.getName(),
                 queue,
                 room));
-        command.addAll(run.endpoints(run.findings().count(Findings.Kind.CLIENT_KILL)));
+        command.addAll(run.endpoints(run.findings().count(SoakFindings.Kind.CLIENT_KILL)));
         ChildProcess client = children.start(new ProcessBuilder(command));
         try {
             client.awaitReadyLine(TIMEOUT);
-            run.findings().add(Findings.Kind.CLIENT_KILL);
+            run.findings().add(SoakFindings.Kind.CLIENT_KILL);
         } finally {
             client.kill();
         }
@@ -46,13 +46,13 @@ record KilledClient(Run run, Children children, String queue, String room) imple
 
     /** Takes the queue, the room and the addresses of the servers. */
     public static void main(String[] arguments) throws IOException {
-        SynapClient client = Run.connect(List.of(arguments).subList(2, arguments.length));
+        SynapClient client = SoakContext.connect(List.of(arguments).subList(2, arguments.length));
         String room = arguments[1];
         CompletableFuture<Boolean> message = new CompletableFuture<>();
         CompletableFuture<Boolean> event = new CompletableFuture<>();
         var _ = Live.forEach(client.rooms().follow(room, From.next()), _ -> {});
-        var _ = client.queues().worker(arguments[0]).lease(Consumers.LEASE).handleAsync(_ -> hold(message));
-        var _ = client.rooms().worker(room, room).lease(Consumers.LEASE).handleAsync(_ -> hold(event));
+        var _ = client.queues().worker(arguments[0]).lease(MessagingLoads.LEASE).handleAsync(_ -> hold(message));
+        var _ = client.rooms().worker(room, room).lease(MessagingLoads.LEASE).handleAsync(_ -> hold(event));
         var _ = message.runAfterBoth(event, () -> System.out.println("ready"));
         // The input ends if the benchmark is killed first.
         System.in.transferTo(OutputStream.nullOutputStream());

@@ -1,8 +1,8 @@
 package io.synap.bench.websocket;
 
 import io.synap.bench.system.MeasurementException;
-import io.synap.bench.system.ServerCpu;
-import io.synap.bench.system.Usage;
+import io.synap.bench.system.ServerCpuClock;
+import io.synap.bench.system.CpuTimeSample;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -47,9 +47,9 @@ public final class QueueSubscriber {
     }
 
     /** Takes exactly this many messages, which must exist. May be called once. */
-    public Outcome take(long count, ServerCpu cpu) throws IOException, InterruptedException {
-        try (SocketLoop loop = new SocketLoop(plan.port())) {
-            Usage before = Usage.now(cpu);
+    public Outcome take(long count, ServerCpuClock cpu) throws IOException, InterruptedException {
+        try (WebSocketEventLoop loop = new WebSocketEventLoop(plan.port())) {
+            CpuTimeSample before = CpuTimeSample.now(cpu);
             var _ = loop.open(plan.path(), subscribe(), session);
             long seen = 0;
             long seenAt = System.nanoTime();
@@ -63,7 +63,7 @@ public final class QueueSubscriber {
                     throw new MeasurementException("no more messages arrived after %d of %d".formatted(seen, count));
                 }
             }
-            Usage usage = Usage.now(cpu).since(before);
+            CpuTimeSample usage = CpuTimeSample.now(cpu).since(before);
             if (acked.getAcquire() > count) {
                 throw new MeasurementException("more messages were received than published");
             }
@@ -79,14 +79,14 @@ public final class QueueSubscriber {
     }
 
     /** Finds the receipts in a frame and sends them back. Confined to the loop's thread. */
-    private final class Session implements Link.Listener {
-        private static final byte[] RECEIPT = Text.ascii("\"receipt\":\"");
-        private static final byte[] MESSAGES = Text.ascii("\"messages\":[");
-        private static final byte[] REFUSED = Text.ascii("\"refused\":");
-        private static final byte[] DONE = Text.ascii("\"done\":");
-        private static final byte[] SUBSCRIBED = Text.ascii("\"request_id\":\"subscribe\"");
-        private static final byte[] SUCCESS = Text.ascii("\"success\":true");
-        private static final byte[] ACK_END = Text.ascii("]}}");
+    private final class Session implements BenchWebSocket.Listener {
+        private static final byte[] RECEIPT = JsonByteScanner.ascii("\"receipt\":\"");
+        private static final byte[] MESSAGES = JsonByteScanner.ascii("\"messages\":[");
+        private static final byte[] REFUSED = JsonByteScanner.ascii("\"refused\":");
+        private static final byte[] DONE = JsonByteScanner.ascii("\"done\":");
+        private static final byte[] SUBSCRIBED = JsonByteScanner.ascii("\"request_id\":\"subscribe\"");
+        private static final byte[] SUCCESS = JsonByteScanner.ascii("\"success\":true");
+        private static final byte[] ACK_END = JsonByteScanner.ascii("]}}");
         /** The type is within this many bytes, because the members before it are short. */
         private static final int KIND_WITHIN = 200;
 
@@ -95,25 +95,25 @@ public final class QueueSubscriber {
         private byte[] ack = new byte[1 << 14];
 
         Session(String queue) {
-            ackBegin = Text.ascii("{\"command\":\"queue.ack\",\"request_id\":\"ack\",\"payload\":{\"queue\":\"" + queue
+            ackBegin = JsonByteScanner.ascii("{\"command\":\"queue.ack\",\"request_id\":\"ack\",\"payload\":{\"queue\":\"" + queue
                     + "\",\"receipts\":[");
         }
 
         @Override
-        public void message(Link link, byte[] bytes, int from, int length) {
+        public void message(BenchWebSocket link, byte[] bytes, int from, int length) {
             int to = from + length;
-            if (Text.find(MESSAGES, bytes, from, Math.min(to, from + KIND_WITHIN)) >= 0) {
+            if (JsonByteScanner.find(MESSAGES, bytes, from, Math.min(to, from + KIND_WITHIN)) >= 0) {
                 messages(link, bytes, from, to);
             } else {
                 answer(bytes, from, to);
             }
         }
 
-        private void messages(Link link, byte[] bytes, int from, int to) {
+        private void messages(BenchWebSocket link, byte[] bytes, int from, int to) {
             reserve(ackBegin.length + (to - from) + ACK_END.length);
             int length = append(ackBegin, 0, ackBegin.length, 0);
             int begin = length;
-            for (int at = Text.find(RECEIPT, bytes, from, to); at >= 0; at = Text.find(RECEIPT, bytes, at, to)) {
+            for (int at = JsonByteScanner.find(RECEIPT, bytes, from, to); at >= 0; at = JsonByteScanner.find(RECEIPT, bytes, at, to)) {
                 at += RECEIPT.length;
                 int end = at;
                 while (bytes[end] != '"') {
@@ -136,28 +136,28 @@ public final class QueueSubscriber {
 
         /** A receipt is {@code <message id>-<delivery number>}; every message must arrive once. */
         private void requireNew(byte[] bytes, int from, int to) {
-            int id = Math.toIntExact(Text.number(bytes, from, to));
+            int id = Math.toIntExact(JsonByteScanner.number(bytes, from, to));
             if (ids.get(id) || bytes[to - 2] != '-' || bytes[to - 1] != '1') {
-                throw new MeasurementException("a message was received twice: " + Text.shown(bytes, from, to - from));
+                throw new MeasurementException("a message was received twice: " + JsonByteScanner.shown(bytes, from, to - from));
             }
             ids.set(id);
         }
 
         private void answer(byte[] bytes, int from, int to) {
-            int refused = Text.findLast(REFUSED, bytes, from, to);
-            int done = Text.findLast(DONE, bytes, from, to);
+            int refused = JsonByteScanner.findLast(REFUSED, bytes, from, to);
+            int done = JsonByteScanner.findLast(DONE, bytes, from, to);
             if (refused >= 0 && done >= 0) {
-                if (Text.number(bytes, refused + REFUSED.length, to) != 0) {
+                if (JsonByteScanner.number(bytes, refused + REFUSED.length, to) != 0) {
                     throw new MeasurementException("an ack was refused");
                 }
-                acked.setRelease(acked.getPlain() + Text.number(bytes, done + DONE.length, to));
-            } else if (Text.find(SUBSCRIBED, bytes, from, to) < 0 || Text.find(SUCCESS, bytes, from, to) < 0) {
+                acked.setRelease(acked.getPlain() + JsonByteScanner.number(bytes, done + DONE.length, to));
+            } else if (JsonByteScanner.find(SUBSCRIBED, bytes, from, to) < 0 || JsonByteScanner.find(SUCCESS, bytes, from, to) < 0) {
                 throw unexpected(bytes, from, to);
             }
         }
 
         private MeasurementException unexpected(byte[] bytes, int from, int to) {
-            return new MeasurementException("unexpected answer: " + Text.shown(bytes, from, to - from));
+            return new MeasurementException("unexpected answer: " + JsonByteScanner.shown(bytes, from, to - from));
         }
 
         private void reserve(int bytes) {

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.synap.bench.load.Requests;
+import io.synap.bench.load.LoadRequestEncoder;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.LaunchOptions;
-import io.synap.bench.server.Peers;
-import io.synap.bench.server.Persistence;
-import io.synap.bench.server.ServerSource;
-import io.synap.bench.system.Children;
-import io.synap.bench.system.LiveHeap;
+import io.synap.bench.server.ComparedServerSelection;
+import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.system.ChildProcessRegistry;
+import io.synap.bench.system.LiveHeapHistogram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,50 +25,50 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The clients against real servers. Those from Maven run nightly, since they download jars. */
 class PeerClientsTest {
-    private static final int KEYS = KeyLink.BATCH_MAX;
+    private static final int KEYS = KvConnection.BATCH_MAX;
 
     @Test
     @Tag("ci")
     void memcachedReturnsWhatWasSet(@TempDir Path folder) throws Exception {
-        try (Children children = new Children(folder)) {
-            setAndGet(start(children, "memcached", 1), KeyLink.Protocol.MEMCACHED);
+        try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
+            setAndGet(start(children, "memcached", 1), KvConnection.Protocol.MEMCACHED);
         }
     }
 
     @Test
     @Tag("nightly")
     void infinispanReturnsWhatWasSet(@TempDir Path folder) throws Exception {
-        try (Children children = new Children(folder)) {
+        try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             BenchServer server = start(children, "infinispan", 1);
-            setAndGet(server, KeyLink.Protocol.RESP);
-            assertThat(LiveHeap.of(children, server.pid()).bytes()).isBetween(1L << 20, server.residentKib() << 10);
+            setAndGet(server, KvConnection.Protocol.RESP);
+            assertThat(LiveHeapHistogram.of(children, server.pid()).bytes()).isBetween(1L << 20, server.residentKib() << 10);
         }
     }
 
     @Test
     @Tag("nightly")
     void threeMembersOfHazelcastReturnWhatWasSet(@TempDir Path folder) throws Exception {
-        try (Children children = new Children(folder)) {
-            setAndGet(start(children, "hazelcast", 3), KeyLink.Protocol.HAZELCAST);
+        try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
+            setAndGet(start(children, "hazelcast", 3), KvConnection.Protocol.HAZELCAST);
         }
     }
 
     @Test
     void keysHaveThePartitionsThatHazelcastGivesThem() {
         assertThat(LongStream.of(0, 1, 42, 999_999)
-                        .mapToObj(key -> HazelcastLink.partition(RespLink.ascii(Requests.keyName(key)), 271)))
+                        .mapToObj(key -> HazelcastMapClient.partition(BlockingRespConnection.ascii(LoadRequestEncoder.keyName(key)), 271)))
                 .containsExactly(100, 89, 56, 47);
     }
 
     @Test
     @Tag("nightly")
     void kafkaReturnsWholeBatchesAndStartsAgain(@TempDir Path folder) throws Exception {
-        try (Children children = new Children(folder)) {
+        try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             int port = start(children, "kafka", 1).port();
-            MessageClient client = new KafkaStreamClient();
+            BrokerClient client = new KafkaStreamClient();
             client.create(port, "room");
-            try (Publisher publisher = client.publisher(port, "room");
-                    Taker taker = client.taker(port, "room", 100)) {
+            try (BrokerPublisher publisher = client.publisher(port, "room");
+                    BrokerConsumer taker = client.taker(port, "room", 100)) {
                 assertThat(taker.take()).isZero();
                 for (int count : List.of(100, 100, 512, 16, 16)) {
                     publisher.publish(count);
@@ -84,8 +84,8 @@ class PeerClientsTest {
     @Test
     void aFolderWithoutTheJarsIsRefused(@TempDir Path folder) throws Exception {
         Files.createFile(folder.resolve("hazelcast-sql-5.7.0.jar"));
-        try (Children children = new Children(folder)) {
-            ServerSource source = Peers.parse(List.of("hazelcast=" + folder))
+        try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
+            BenchServerProvider source = ComparedServerSelection.parse(List.of("hazelcast=" + folder))
                     .source("hazelcast", children, 1)
                     .orElseThrow();
             assertThatThrownBy(source::version).hasMessageEndingWith("has no hazelcast-VERSION.jar");
@@ -95,9 +95,9 @@ class PeerClientsTest {
         }
     }
 
-    private static void setAndGet(BenchServer server, KeyLink.Protocol protocol) throws IOException {
-        try (KeyLink writer = protocol.connect(server.port());
-                KeyLink reader = protocol.connect(server.port())) {
+    private static void setAndGet(BenchServer server, KvConnection.Protocol protocol) throws IOException {
+        try (KvConnection writer = protocol.connect(server.port());
+                KvConnection reader = protocol.connect(server.port())) {
             assertThat(reader.size()).isZero();
             writer.set(LongStream.range(0, KEYS).toArray(), KEYS);
 
@@ -108,12 +108,12 @@ class PeerClientsTest {
         }
     }
 
-    private static BenchServer start(Children children, String name, int members)
+    private static BenchServer start(ChildProcessRegistry children, String name, int members)
             throws IOException, InterruptedException {
-        Optional<ServerSource> source = Peers.parse(List.of("auto")).source(name, children, members);
+        Optional<BenchServerProvider> source = ComparedServerSelection.parse(List.of("auto")).source(name, children, members);
         assumeTrue(source.isPresent(), name + " is not installed");
         BenchServer server =
-                source.orElseThrow().launch(LaunchOptions.of(Persistence.EVERYSEC, children.temporaryFolder(name)));
+                source.orElseThrow().launch(LaunchOptions.of(PersistenceMode.EVERYSEC, children.temporaryFolder(name)));
         server.awaitReady(Duration.ofMinutes(5));
         return server;
     }

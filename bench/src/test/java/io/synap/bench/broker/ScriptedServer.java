@@ -1,6 +1,6 @@
 package io.synap.bench.broker;
 
-import io.synap.bench.Listener;
+import io.synap.bench.LoopbackTestServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -11,7 +11,7 @@ import java.util.function.Function;
 
 /** Reads RESP commands, answers them as defined by the script, and records them. Thread-safe. */
 final class ScriptedServer implements AutoCloseable {
-    private final Listener listener = new Listener(50, this::serve);
+    private final LoopbackTestServer listener = new LoopbackTestServer(50, this::serve);
     private final Function<List<String>, String> script;
 
     /** Guarded by itself. */
@@ -35,7 +35,7 @@ final class ScriptedServer implements AutoCloseable {
     private void serve(Socket socket) {
         try (socket) {
             InputStream in = socket.getInputStream();
-            for (List<String> words = Listener.command(in); !words.isEmpty(); words = Listener.command(in)) {
+            for (List<String> words = LoopbackTestServer.command(in); !words.isEmpty(); words = LoopbackTestServer.command(in)) {
                 synchronized (commands) {
                     commands.add(words);
                 }

@@ -1,6 +1,6 @@
 package io.synap.bench.load;
 
-import io.synap.bench.Listener;
+import io.synap.bench.LoopbackTestServer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -18,7 +18,7 @@ import java.util.concurrent.locks.LockSupport;
  * like a server during a garbage collection or a fork. Thread-safe.
  */
 public final class FakeRespServer implements AutoCloseable {
-    private final Listener listener;
+    private final LoopbackTestServer listener;
     private final byte[] reply;
     private final long stallAt;
     private final Duration stall;
@@ -27,7 +27,7 @@ public final class FakeRespServer implements AutoCloseable {
     private volatile long stalledUntil = System.nanoTime();
 
     public FakeRespServer(String reply, long stallAt, Duration stall) throws IOException {
-        this.listener = new Listener(50, this::serve);
+        this.listener = new LoopbackTestServer(50, this::serve);
         this.reply = reply.getBytes(StandardCharsets.US_ASCII);
         this.stallAt = stallAt;
         this.stall = stall;

@@ -1,6 +1,6 @@
 package io.synap.bench.websocket;
 
-import io.synap.bench.Listener;
+import io.synap.bench.LoopbackTestServer;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -24,7 +24,7 @@ final class TinyWebSocketServer implements AutoCloseable {
     static final int CLOSE = 0x88;
     private static final int PONG_RECEIVED = 0x8A;
 
-    private final Listener listener = new Listener(200, this::serve);
+    private final LoopbackTestServer listener = new LoopbackTestServer(200, this::serve);
     private final BiConsumer<Client, String> onText;
     private final BiConsumer<Client, String> onOpen;
     private final List<Client> clients = new CopyOnWriteArrayList<>();
@@ -110,7 +110,7 @@ final class TinyWebSocketServer implements AutoCloseable {
                 }
             }
             String answer = "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-                    + "Sec-WebSocket-Accept: " + Handshake.accept(key) + "\r\n\r\n";
+                    + "Sec-WebSocket-Accept: " + UpgradedWebSocket.accept(key) + "\r\n\r\n";
             socket.getOutputStream().write(answer.getBytes(StandardCharsets.US_ASCII));
             Client client = new Client(socket);
             clients.add(client);

@@ -32,10 +32,10 @@ class WebSocketsTest {
     @Test
     void everyDeliveryOfARoomIsTimed() throws IOException, InterruptedException {
         try (TinyWebSocketServer server = new TinyWebSocketServer(WebSocketsTest::connected, WebSocketsTest::nothing);
-                RoomAudience audience = new RoomAudience(server.port())) {
+                RoomFanoutLoad audience = new RoomFanoutLoad(server.port())) {
             audience.connect(20, "/ws/streams/r");
             for (int round = 0; round < 2; round++) {
-                RoomAudience.Outcome outcome = audience.measure(
+                RoomFanoutLoad.Outcome outcome = audience.measure(
                         100,
                         MEASURED,
                         data -> server.clients().forEach(client -> client.sendInPieces(event(data))),
@@ -53,9 +53,9 @@ class WebSocketsTest {
     @Test
     void anEventThatComesTwiceFails() throws IOException, InterruptedException {
         try (TinyWebSocketServer server = new TinyWebSocketServer(WebSocketsTest::connected, WebSocketsTest::nothing);
-                RoomAudience audience = new RoomAudience(server.port())) {
+                RoomFanoutLoad audience = new RoomFanoutLoad(server.port())) {
             audience.connect(1, "/ws/streams/r");
-            RoomAudience.Appender twice = data -> {
+            RoomFanoutLoad.Appender twice = data -> {
                 server.clients().getFirst().send(event(data));
                 server.clients().getFirst().send(event(data));
             };
@@ -67,7 +67,7 @@ class WebSocketsTest {
 
     @Test
     void eventsHaveAHundredBytes() {
-        assertThat(RoomAudience.data(12, 3_456)).hasSize(100).startsWith("@event 0000000012 0000000000000003456 ");
+        assertThat(RoomFanoutLoad.data(12, 3_456)).hasSize(100).startsWith("@event 0000000012 0000000000000003456 ");
     }
 
     @Test
@@ -75,7 +75,7 @@ class WebSocketsTest {
         try (TinyWebSocketServer server = new TinyWebSocketServer(
                         (client, _) -> client.frame(TinyWebSocketServer.PING, new byte[] {1, 2, 3}),
                         WebSocketsTest::nothing);
-                IdleSockets idle = new IdleSockets(server.port())) {
+                IdleWebSockets idle = new IdleWebSockets(server.port())) {
             idle.connect(100, "/ws");
             while (server.pongs() < 100) {
                 idle.pass(Duration.ofMillis(1));

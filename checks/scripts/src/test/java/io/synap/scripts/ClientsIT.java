@@ -9,14 +9,14 @@ import org.junit.jupiter.api.Test;
 final class ClientsIT {
     @Test
     void typeScriptClientWorks() throws Exception {
-        Script.withNode("clients/typescript").assertTestsPass();
+        CheckoutProcessRunner.withNode("clients/typescript").assertTestsPass();
     }
 
     @Test
     void pythonClientIsFormattedAndTyped() throws Exception {
-        Script.require("mypy");
-        Script.require("ruff");
-        Script client = Script.in("clients/python");
+        CheckoutProcessRunner.require("mypy");
+        CheckoutProcessRunner.require("ruff");
+        CheckoutProcessRunner client = CheckoutProcessRunner.in("clients/python");
 
         client.run("mypy", "--cache-dir", "../../target/mypy");
         client.run("ruff", "check", "--no-cache");
@@ -25,9 +25,9 @@ final class ClientsIT {
 
     @Test
     void pythonClientWorks() throws Exception {
-        Script.require("python3");
+        CheckoutProcessRunner.require("python3");
 
-        assertThat(Script.in("clients/python").run("python3", "-m", "unittest"))
+        assertThat(CheckoutProcessRunner.in("clients/python").run("python3", "-m", "unittest"))
                 .containsPattern("Ran [1-9]\\d* tests")
                 .doesNotContain("skipped=");
     }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class ConsoleIT {
     private static final Path BUNDLE =
-            Script.CHECKOUT.resolve("server/src/main/resources/io/synap/server/http/console");
+            CheckoutProcessRunner.CHECKOUT.resolve("server/src/main/resources/io/synap/server/http/console");
 
     private static List<String> names(Path folder) throws IOException {
         try (Stream<Path> files = Files.list(folder)) {
@@ -39,7 +39,7 @@ final class ConsoleIT {
     @Test
     @Tag("ci")
     void bundleIsThatOfTheSources(@TempDir Path built) throws Exception {
-        Script.withNode("console").run("npm", "run", "build", "--", "--outDir", built.toString());
+        CheckoutProcessRunner.withNode("console").run("npm", "run", "build", "--", "--outDir", built.toString());
 
         assertThat(names(BUNDLE)).isEqualTo(names(built));
         for (String name : names(built)) {
@@ -52,14 +52,14 @@ final class ConsoleIT {
     @Test
     @Tag("ci")
     void sourcesAreFormattedAndTyped() throws Exception {
-        Script.withNode("console").run("npm", "run", "check");
+        CheckoutProcessRunner.withNode("console").run("npm", "run", "check");
     }
 
     @Test
     @Tag("ci")
     void pagesWorkInABrowser() throws Exception {
-        Script.require("chromium");
+        CheckoutProcessRunner.require("chromium");
 
-        Script.withNode("console").assertTestsPass();
+        CheckoutProcessRunner.withNode("console").assertTestsPass();
     }
 }

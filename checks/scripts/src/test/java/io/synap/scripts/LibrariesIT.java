@@ -7,6 +7,6 @@ import org.junit.jupiter.api.Test;
 final class LibrariesIT {
     @Test
     void librariesThatWereWrittenForRedisWork() throws Exception {
-        Script.withNode("checks/libraries").assertTestsPass();
+        CheckoutProcessRunner.withNode("checks/libraries").assertTestsPass();
     }
 }

@@ -7,6 +7,6 @@ import org.junit.jupiter.api.Test;
 final class McpIT {
     @Test
     void officialClientsAndConformanceSuiteAcceptTheServer() throws Exception {
-        Script.withNode("checks/mcp").assertTestsPass();
+        CheckoutProcessRunner.withNode("checks/mcp").assertTestsPass();
     }
 }

@@ -32,11 +32,11 @@ final class TidyTest {
     private static final Pattern MACHINE_PATH = Pattern.compile("/(?<![\\w.}~*$-]/)(work|root|home/\\w+|Users/\\w+)/");
     private static final Set<String> VAGUE_PACKAGES = Set.of("impl", "util", "utils", "common", "manager", "service");
 
-    private final Project project = Project.open();
+    private final RepositoryFiles project = RepositoryFiles.open();
 
     @Test
     void sourcesAreTidy() throws IOException {
-        List<Finding> findings = new ArrayList<>();
+        List<LintViolation> findings = new ArrayList<>();
         List<Path> sources = project.sources();
         assertThat(sources).as("sources found").hasSizeGreaterThan(20);
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
@@ -47,17 +47,17 @@ final class TidyTest {
             for (CompilationUnitTree unit : task.parse()) {
                 Path file = Path.of(unit.getSourceFile().toUri());
                 String source = unit.getSourceFile().getCharContent(false).toString();
-                findings.addAll(new SourceRules(unit, positions, project.place(file), source).check());
+                findings.addAll(new JavaLintRules(unit, positions, project.place(file), source).check());
             }
         }
         findings.addAll(leftovers());
         findings.addAll(machinePaths());
         findings.addAll(packageFindings());
-        Exceptions exceptions = new Exceptions(project.root().resolve("checks/structure/exceptions.txt"));
+        LintExemptions exceptions = new LintExemptions(project.root().resolve("checks/structure/exceptions.txt"));
         assertThat(String.join("\n", exceptions.remaining(findings))).isEmpty();
     }
 
-    private List<Finding> leftovers() throws IOException {
+    private List<LintViolation> leftovers() throws IOException {
         return matches(
                 project.sources(),
                 LEFTOVER,
@@ -65,27 +65,27 @@ final class TidyTest {
                 "unfinished work: finish it, or describe it where work is kept");
     }
 
-    private List<Finding> machinePaths() throws IOException {
+    private List<LintViolation> machinePaths() throws IOException {
         return matches(project.texts(), MACHINE_PATH, "machine-path", "a path of one machine: make it relative");
     }
 
-    private List<Finding> matches(Collection<Path> files, Pattern pattern, String rule, String advice)
+    private List<LintViolation> matches(Collection<Path> files, Pattern pattern, String rule, String advice)
             throws IOException {
-        List<Finding> findings = new ArrayList<>();
+        List<LintViolation> findings = new ArrayList<>();
         for (Path file : files) {
             int number = 0;
             for (String line : Files.readAllLines(file, StandardCharsets.ISO_8859_1)) {
                 number++;
                 if (pattern.matcher(line).find()) {
-                    findings.add(new Finding(rule, project.place(file), number, advice + ": " + line.strip()));
+                    findings.add(new LintViolation(rule, project.place(file), number, advice + ": " + line.strip()));
                 }
             }
         }
         return findings;
     }
 
-    private List<Finding> packageFindings() {
-        List<Finding> findings = new ArrayList<>();
+    private List<LintViolation> packageFindings() {
+        List<LintViolation> findings = new ArrayList<>();
         List<Path> folders = project.sources().stream()
                 .filter(source -> project.place(source).contains("/src/main/java/"))
                 .map(Path::getParent)
@@ -94,11 +94,11 @@ final class TidyTest {
         for (Path folder : folders) {
             String place = project.place(folder);
             if (!Files.exists(folder.resolve("package-info.java"))) {
-                findings.add(new Finding(
+                findings.add(new LintViolation(
                         "package-info", place, 1, "no package-info.java: say in a sentence what lives here"));
             }
             if (VAGUE_PACKAGES.contains(folder.getFileName().toString())) {
-                findings.add(new Finding("vague-package", place, 1, "name the feature, not the kind of class"));
+                findings.add(new LintViolation("vague-package", place, 1, "name the feature, not the kind of class"));
             }
         }
         return findings;

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Every test runs in {@code mvn verify}, {@code .ci/run} or {@code .ci/nightly}. Those scripts find the tests that skip themselves. */
 final class TiersTest {
-    private static final Project PROJECT = Project.open();
+    private static final RepositoryFiles PROJECT = RepositoryFiles.open();
     private static final Pattern TEST = annotation("(Test|ParameterizedTest|RepeatedTest|TestFactory|TestTemplate)\\b");
     private static final Pattern OTHER_TAG = annotation("Tags?\\((?!\"(ci|nightly)\"\\))");
     private static final Pattern SWITCH = annotation("(Disabled|Enabled)(?!OnOs)");

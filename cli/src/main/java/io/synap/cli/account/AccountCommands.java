@@ -1,17 +1,17 @@
 package io.synap.cli.account;
 
-import static io.synap.cli.command.Printer.done;
-import static io.synap.cli.command.Printer.result;
-import static io.synap.cli.command.Printer.rows;
+import static io.synap.cli.command.ResultPrinter.done;
+import static io.synap.cli.command.ResultPrinter.result;
+import static io.synap.cli.command.ResultPrinter.rows;
 
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.RequestBuilder;
 import io.synap.cli.command.SecretInput;
-import io.synap.cli.output.Columns;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.time.Duration;
 import java.util.List;
@@ -19,25 +19,25 @@ import java.util.stream.Collectors;
 
 /** The commands on users, API keys and roles. Stateless. */
 public final class AccountCommands {
-    private static final Printer MESSAGE = done(answer -> answer.get("message").text());
+    private static final ResultPrinter MESSAGE = done(answer -> answer.get("message").text());
 
-    private static final Parameter<String> NAME = Parameter.text("NAME", "username", "");
-    private static final Parameter<List<String>> ROLES = Parameter.texts(
+    private static final CliParameter<String> NAME = CliParameter.text("NAME", "username", "");
+    private static final CliParameter<List<String>> ROLES = CliParameter.texts(
             "--role ROLE", "roles", "A role, such as admin, operator, writer or reader; can be repeated.");
-    private static final Parameter<List<String>> GRANTS = Parameter.texts(
+    private static final CliParameter<List<String>> GRANTS = CliParameter.texts(
             "--grant RESOURCE=ACTIONS",
             "",
             "A permission, such as queue:jobs-*=read,write or kv=read; can be repeated. Actions: read, write,"
                     + " configure, admin, all; inspect for queues; -@dangerous for *.");
-    private static final Parameter<String> ROLE = Parameter.text("NAME", "name", "");
-    private static final Parameter<String> KEY_NAME = Parameter.text("NAME", "name", "Describes the key.");
-    private static final Parameter<String> OWNER =
-            Parameter.text("--owner USER", "username", "The owner, whose rights limit the key; default: you.");
-    private static final Parameter<List<String>> NETWORKS = Parameter.texts(
+    private static final CliParameter<String> ROLE = CliParameter.text("NAME", "name", "");
+    private static final CliParameter<String> KEY_NAME = CliParameter.text("NAME", "name", "Describes the key.");
+    private static final CliParameter<String> OWNER =
+            CliParameter.text("--owner USER", "username", "The owner, whose rights limit the key; default: you.");
+    private static final CliParameter<List<String>> NETWORKS = CliParameter.texts(
             "--from NETWORK", "allowed_ips", "From where the key can be used, such as 10.0.0.0/8; can be repeated.");
-    private static final Parameter<Duration> EXPIRES =
-            Parameter.time("--expires TIME", "", "The lifetime of the key, such as 30d; default: without end.");
-    private static final Parameter<String> ID = Parameter.text("ID", "id", "");
+    private static final CliParameter<Duration> EXPIRES =
+            CliParameter.time("--expires TIME", "", "The lifetime of the key, such as 30d; default: without end.");
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
 
     private AccountCommands() {}
 
@@ -62,7 +62,7 @@ public final class AccountCommands {
                         "user.list",
                         rows(
                                 "users",
-                                new Columns()
+                                new TableColumns()
                                         .column("username")
                                         .column("enabled")
                                         .column("roles", "roles", AccountCommands::joined)
@@ -73,7 +73,7 @@ public final class AccountCommands {
                         "password",
                         "Change a password. It is asked for, or read from standard input; for your own, the present"
                                 + " one in the first line.",
-                        Parameter.text("[NAME]", "username", "Default: your own."))
+                        CliParameter.text("[NAME]", "username", "Default: your own."))
                 .runs(AccountCommands::changePassword);
         users.command("grant", "Replace the roles, the permissions or both of a user.", NAME, ROLES, GRANTS)
                 .runs(run -> MESSAGE.print(run, run.call("user.change", granting(run))));
@@ -110,7 +110,7 @@ public final class AccountCommands {
                         "apikey.list",
                         rows(
                                 "keys",
-                                new Columns()
+                                new TableColumns()
                                         .column("id")
                                         .column("name")
                                         .column("owner", "username")
@@ -128,7 +128,7 @@ public final class AccountCommands {
                         "role.list",
                         rows(
                                 "roles",
-                                new Columns()
+                                new TableColumns()
                                         .column("name")
                                         .column("built in", "built_in")
                                         .column("permissions", "permissions", AccountCommands::permissions)));
@@ -151,7 +151,7 @@ public final class AccountCommands {
     }
 
     /** The request with the permissions of {@code --grant}. */
-    private static RequestBuilder granting(Invocation run) {
+    private static RequestBuilder granting(CliInvocation run) {
         RequestBuilder request = run.request();
         run.find(GRANTS)
                 .ifPresent(grants -> request.objects(
@@ -171,7 +171,7 @@ public final class AccountCommands {
                 .texts("actions", List.of(text.substring(equals + 1).split(",", -1)));
     }
 
-    private static int changePassword(Invocation run) {
+    private static int changePassword(CliInvocation run) {
         RequestBuilder request = run.request();
         Value own = run.call("auth.me", new RequestBuilder()).get("username");
         if (!request.has("username") || run.firstArgument().equals(own.text())) {

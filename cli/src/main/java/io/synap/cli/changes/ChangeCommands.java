@@ -3,24 +3,24 @@ package io.synap.cli.changes;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.FollowOptions;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.RequestBuilder;
-import io.synap.cli.output.EventText;
-import io.synap.cli.output.Output;
-import io.synap.cli.output.Style;
+import io.synap.cli.output.EventLineBuilder;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.AnsiStyle;
 import io.synap.client.wire.Value;
 import java.util.List;
 import java.util.Locale;
 
 /** The commands on the change feed. Stateless. */
 public final class ChangeCommands {
-    private static final Parameter<String> CURSOR =
-            Parameter.text("--cursor CURSOR", "", "Continue after the change with this cursor.");
-    private static final Parameter<Boolean> FIRST =
-            Parameter.flag("--first", "", "Start with the oldest stored change.");
-    private static final List<Parameter<?>> SELECTION = List.of(
-            Parameter.choices(
+    private static final CliParameter<String> CURSOR =
+            CliParameter.text("--cursor CURSOR", "", "Continue after the change with this cursor.");
+    private static final CliParameter<Boolean> FIRST =
+            CliParameter.flag("--first", "", "Start with the oldest stored change.");
+    private static final List<CliParameter<?>> SELECTION = List.of(
+            CliParameter.choices(
                     "--family FAMILY",
                     "families",
                     "Only changes of kv, queue, stream, topic or system; can be repeated.",
@@ -29,7 +29,7 @@ public final class ChangeCommands {
                     "STREAM",
                     "TOPIC",
                     "SYSTEM"),
-            Parameter.texts(
+            CliParameter.texts(
                     "--match PATTERN", "match", "Only names that match a pattern such as user:*; can be repeated."),
             CURSOR,
             FIRST);
@@ -47,20 +47,20 @@ public final class ChangeCommands {
                         request(run),
                         "following the changes; Ctrl-C ends it",
                         (style, event) -> event.type().equals("gap")
-                                ? EventText.missing(style)
+                                ? EventLineBuilder.missing(style)
                                 : describe(style, new Value.Structure(event.members()))));
         changes.command(
                         "read",
                         "Print a page of changes and the cursor of the next page. Without --cursor or --first it"
                                 + " prints only the current cursor.")
                 .with(SELECTION)
-                .with(Parameter.number("--limit N", "limit", "Maximum number of changes; default: 100.")
+                .with(CliParameter.number("--limit N", "limit", "Maximum number of changes; default: 100.")
                         .withDefault(100L))
                 .runs(ChangeCommands::read);
         return changes;
     }
 
-    private static RequestBuilder request(Invocation run) {
+    private static RequestBuilder request(CliInvocation run) {
         RequestBuilder request = run.request();
         if (run.has(FIRST)) {
             return request.text("cursor", "first");
@@ -69,8 +69,8 @@ public final class ChangeCommands {
         return request;
     }
 
-    private static int read(Invocation run) {
-        Output output = run.output();
+    private static int read(CliInvocation run) {
+        CliOutput output = run.output();
         Value page = run.call("changes.read", request(run));
         if (output.isJson()) {
             output.result(page);
@@ -84,8 +84,8 @@ public final class ChangeCommands {
         return ExitCodes.OK;
     }
 
-    private static String describe(Style style, Value change) {
-        return new EventText(style)
+    private static String describe(AnsiStyle style, Value change) {
+        return new EventLineBuilder(style)
                 .time(change.get("timestamp"))
                 .word(String.format(Locale.ROOT, "%-6s", change.get("family").text()))
                 .kind(change.get("operation").text())

@@ -1,8 +1,8 @@
 package io.synap.cli.command;
 
-import io.synap.cli.output.Fields;
-import io.synap.cli.output.Output;
-import io.synap.cli.output.Progress;
+import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.ProgressBar;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Value;
 import java.io.InputStream;
@@ -20,18 +20,18 @@ import java.util.function.Function;
  * @param size the number of lines in one request
  */
 public record BatchOptions(boolean isJson, long size, InputEncoding encoding) {
-    private static final Parameter<Boolean> BATCH =
-            Parameter.flag("--batch", "", "Read standard input: one JSON object per line, with the fields of the API.");
-    private static final Parameter<Boolean> LINES =
-            Parameter.flag("--lines", "", "Read standard input: each line that is not blank is published as it is.");
-    private static final Parameter<Long> SIZE = Parameter.number(
+    private static final CliParameter<Boolean> BATCH =
+            CliParameter.flag("--batch", "", "Read standard input: one JSON object per line, with the fields of the API.");
+    private static final CliParameter<Boolean> LINES =
+            CliParameter.flag("--lines", "", "Read standard input: each line that is not blank is published as it is.");
+    private static final CliParameter<Long> SIZE = CliParameter.number(
                     "--batch-size N", "", "Number of lines per call; default: 500.")
             .withDefault(500L);
 
-    public static final List<Parameter<?>> PARAMETERS = List.of(BATCH, LINES, SIZE, InputEncoding.NAME);
+    public static final List<CliParameter<?>> PARAMETERS = List.of(BATCH, LINES, SIZE, InputEncoding.NAME);
 
     /** Whether standard input is to be published. */
-    public static boolean isUsed(Invocation run) {
+    public static boolean isUsed(CliInvocation run) {
         return run.has(BATCH) || run.has(LINES);
     }
 
@@ -42,7 +42,7 @@ public record BatchOptions(boolean isJson, long size, InputEncoding encoding) {
      * @param content the field of a line that holds the content
      * @param noun what is published, such as {@code messages}
      */
-    public static int publish(Invocation run, String command, String list, String content, String noun) {
+    public static int publish(CliInvocation run, String command, String list, String content, String noun) {
         SynapClient client = run.client();
         long published = new BatchOptions(!run.has(LINES), run.get(SIZE), InputEncoding.of(run))
                 .send(
@@ -53,7 +53,7 @@ public record BatchOptions(boolean isJson, long size, InputEncoding encoding) {
                         lines -> client.command(
                                 command,
                                 run.argumentFields().objects(list, lines).make()));
-        run.output().done(new Fields().number("published", published).make(), published + " " + noun);
+        run.output().done(new OutputObjectBuilder().number("published", published).make(), published + " " + noun);
         return ExitCodes.OK;
     }
 
@@ -66,16 +66,16 @@ public record BatchOptions(boolean isJson, long size, InputEncoding encoding) {
      */
     long send(
             InputStream in,
-            Output output,
+            CliOutput output,
             String content,
             Consumer<RequestBuilder> defaults,
             Function<List<RequestBuilder>, CompletionStage<Value>> sender) {
         if (size < 1) {
             throw new IllegalArgumentException("'--batch-size' must be at least 1");
         }
-        InputLines input = new InputLines(in, encoding);
-        try (Progress progress = output.progress("publish", 0)) {
-            Pipeline pipeline = new Pipeline(progress);
+        InputLineReader input = new InputLineReader(in, encoding);
+        try (ProgressBar progress = output.progress("publish", 0)) {
+            InFlightCallLimiter pipeline = new InFlightCallLimiter(progress);
             List<RequestBuilder> lines = new ArrayList<>();
             Optional<byte[]> line = input.next();
             while (line.isPresent()) {
@@ -100,6 +100,6 @@ public record BatchOptions(boolean isJson, long size, InputEncoding encoding) {
     }
 
     private RequestBuilder read(byte[] line, long number, String content) {
-        return isJson ? JsonObjects.members(line, "line " + number) : new RequestBuilder().bytes(content, line);
+        return isJson ? JsonRequestConverter.members(line, "line " + number) : new RequestBuilder().bytes(content, line);
     }
 }

@@ -1,6 +1,6 @@
 package io.synap.cli.command;
 
-import io.synap.cli.output.Columns;
+import io.synap.cli.output.TableColumns;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,18 +23,18 @@ public final class ClientCommand implements CommandNode {
     /** What a command does; returns one of {@link ExitCodes}. */
     @FunctionalInterface
     public interface Action {
-        int run(Invocation run) throws Exception;
+        int run(CliInvocation run) throws Exception;
     }
 
     private final String name;
     private final List<String> aliases = new ArrayList<>();
     private final String description;
-    private final List<Parameter<?>> alternatives = new ArrayList<>();
-    private final List<Parameter<?>> parameters;
+    private final List<CliParameter<?>> alternatives = new ArrayList<>();
+    private final List<CliParameter<?>> parameters;
     private Consumer<UsageMessageSpec> usage = _ -> {};
     private Action action = _ -> ExitCodes.OK;
 
-    public ClientCommand(String name, String description, Parameter<?>... parameters) {
+    public ClientCommand(String name, String description, CliParameter<?>... parameters) {
         this.name = name;
         this.description = description;
         this.parameters = new ArrayList<>(List.of(parameters));
@@ -52,18 +52,18 @@ public final class ClientCommand implements CommandNode {
         return this;
     }
 
-    public ClientCommand with(Parameter<?>... more) {
+    public ClientCommand with(CliParameter<?>... more) {
         parameters.addAll(List.of(more));
         return this;
     }
 
-    public ClientCommand with(List<? extends Parameter<?>> more) {
+    public ClientCommand with(List<? extends CliParameter<?>> more) {
         parameters.addAll(more);
         return this;
     }
 
     /** Adds options, of which exactly one is required. */
-    public ClientCommand oneOf(Parameter<?>... options) {
+    public ClientCommand oneOf(CliParameter<?>... options) {
         alternatives.addAll(List.of(options));
         return this;
     }
@@ -76,23 +76,23 @@ public final class ClientCommand implements CommandNode {
 
     /** Asks the user for confirmation first. In the question {@code %s} is the first argument. */
     public ClientCommand confirm(String question) {
-        parameters.add(Confirmation.YES);
+        parameters.add(ConfirmationPrompt.YES);
         Action unconfirmed = action;
-        action = run -> Confirmation.isConfirmed(run, question.formatted(run.firstArgument()))
+        action = run -> ConfirmationPrompt.isConfirmed(run, question.formatted(run.firstArgument()))
                 ? unconfirmed.run(run)
                 : ExitCodes.NEGATIVE;
         return this;
     }
 
     /** Sends one request with the fields of the parameters, and prints the result. */
-    public ClientCommand calls(String request, Printer printer) {
+    public ClientCommand calls(String request, ResultPrinter printer) {
         return runs(run -> printer.print(run, run.call(request)));
     }
 
     /** Prints a list that the server returns in pages. */
-    public ClientCommand lists(String request, Columns columns) {
-        parameters.add(Pages.LIMIT);
-        return runs(run -> Pages.print(run, request, columns));
+    public ClientCommand lists(String request, TableColumns columns) {
+        parameters.add(ListPaginator.LIMIT);
+        return runs(run -> ListPaginator.print(run, request, columns));
     }
 
     /** Prints the events of a subscription. In the note {@code %s} is the first argument. */
@@ -107,18 +107,18 @@ public final class ClientCommand implements CommandNode {
         return this;
     }
 
-    int run(Invocation run) throws Exception {
+    int run(CliInvocation run) throws Exception {
         return action.run(run);
     }
 
     @Override
     public CommandSpec toSpec(CommandContext context, List<String> words) {
-        Map<Parameter<?>, ArgSpec> arguments = new LinkedHashMap<>();
-        Invocation invocation = new Invocation(this, context, arguments);
+        Map<CliParameter<?>, ArgSpec> arguments = new LinkedHashMap<>();
+        CliInvocation invocation = new CliInvocation(this, context, arguments);
         CommandSpec spec = invocation.spec().name(name).aliases(aliases.toArray(String[]::new));
         if (!alternatives.isEmpty()) {
             ArgGroupSpec.Builder group = ArgGroupSpec.builder().exclusive(true).multiplicity("1");
-            for (Parameter<?> alternative : alternatives) {
+            for (CliParameter<?> alternative : alternatives) {
                 ArgSpec argument = alternative.toSpec(0);
                 arguments.put(alternative, argument);
                 group.addArg(argument);
@@ -126,19 +126,19 @@ public final class ClientCommand implements CommandNode {
             spec.addArgGroup(group.build());
         }
         int position = 0;
-        for (Parameter<?> parameter : parameters) {
+        for (CliParameter<?> parameter : parameters) {
             add(spec, arguments, parameter, position);
             position += parameter.isOption() ? 0 : 1;
         }
         GlobalOptions.ALL.forEach(option -> add(spec, arguments, option, 0));
-        spec.parser().unmatchedOptionsArePositionalParams(parameters.stream().anyMatch(Parameter::canBeNegative));
+        spec.parser().unmatchedOptionsArePositionalParams(parameters.stream().anyMatch(CliParameter::canBeNegative));
         spec.usageMessage().description(description).sortOptions(false).abbreviateSynopsis(true);
         usage.accept(spec.usageMessage());
         return spec;
     }
 
     private static void add(
-            CommandSpec spec, Map<Parameter<?>, ArgSpec> arguments, Parameter<?> parameter, int position) {
+            CommandSpec spec, Map<CliParameter<?>, ArgSpec> arguments, CliParameter<?> parameter, int position) {
         ArgSpec argument = parameter.toSpec(position);
         arguments.put(parameter, argument);
         spec.add(argument);

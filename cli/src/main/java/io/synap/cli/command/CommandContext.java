@@ -20,7 +20,7 @@ public record CommandContext(
         OutputStream err,
         TerminalInfo terminal,
         Map<String, String> environment,
-        Connections connections)
+        ClientConnectionCache connections)
         implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 16 * 1024;
@@ -34,7 +34,7 @@ public record CommandContext(
                 new FileOutputStream(FileDescriptor.err),
                 TerminalInfo.of(environment),
                 environment,
-                new Connections());
+                new ClientConnectionCache());
     }
 
     @Override

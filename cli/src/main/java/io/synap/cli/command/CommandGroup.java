@@ -19,7 +19,7 @@ public final class CommandGroup implements CommandNode {
     }
 
     /** Adds a command, which the caller then completes. */
-    public ClientCommand command(String command, String summary, Parameter<?>... parameters) {
+    public ClientCommand command(String command, String summary, CliParameter<?>... parameters) {
         ClientCommand added = new ClientCommand(command, summary, parameters);
         commands.add(added);
         return added;

@@ -1,6 +1,6 @@
 package io.synap.cli.command;
 
-import io.synap.cli.output.Fields;
+import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.wire.Value;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,9 +30,9 @@ public final class ExitCodesCommand {
                 .runs(ExitCodesCommand::run);
     }
 
-    private static int run(Invocation run) {
+    private static int run(CliInvocation run) {
         List<Value> rows = MEANINGS.entrySet().stream()
-                .map(each -> new Fields()
+                .map(each -> new OutputObjectBuilder()
                         .number("code", Long.parseLong(each.getKey()))
                         .text("meaning", each.getValue())
                         .make())

@@ -1,7 +1,7 @@
 package io.synap.cli.command;
 
-import io.synap.cli.output.Output;
-import io.synap.cli.output.Style;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.AnsiStyle;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
 import java.time.Duration;
@@ -12,11 +12,11 @@ import java.util.concurrent.Flow;
 
 /** Prints the events of subscriptions, with options that end it. Stateless. */
 public final class FollowOptions {
-    private static final Parameter<Long> COUNT =
-            Parameter.number("-n, --count N", "", "Stop after N events.").withDefault(0L);
-    private static final Parameter<Duration> TIME = Parameter.time("--for TIME", "", "Stop after a time such as 10s.");
+    private static final CliParameter<Long> COUNT =
+            CliParameter.number("-n, --count N", "", "Stop after N events.").withDefault(0L);
+    private static final CliParameter<Duration> TIME = CliParameter.time("--for TIME", "", "Stop after a time such as 10s.");
 
-    public static final List<Parameter<?>> ALL = List.of(COUNT, TIME);
+    public static final List<CliParameter<?>> ALL = List.of(COUNT, TIME);
 
     private static final String OPENED = "opened";
 
@@ -25,12 +25,12 @@ public final class FollowOptions {
     /** Describes an event on one line, with escaped control characters. */
     @FunctionalInterface
     public interface EventFormat {
-        String text(Style style, WireEvent event);
+        String text(AnsiStyle style, WireEvent event);
     }
 
     /** Subscribes, prints the note once the subscription is open, and then each event. */
-    public static int print(Invocation run, String command, RequestBuilder request, String note, EventFormat format) {
-        Output output = run.output();
+    public static int print(CliInvocation run, String command, RequestBuilder request, String note, EventFormat format) {
+        CliOutput output = run.output();
         return follow(run, run.client().events(command, request.make()), event -> {
             if (event.type().equals(OPENED)) {
                 noteOpened(output, event, note);
@@ -43,7 +43,7 @@ public final class FollowOptions {
     }
 
     /** Prints the note for the first event of a subscription, and whether it starts later than it should. */
-    public static void noteOpened(Output output, WireEvent opened, String note) {
+    public static void noteOpened(CliOutput output, WireEvent opened, String note) {
         output.note(note);
         if (opened.get("recovered") instanceof Value.Flag(var recovered) && !recovered) {
             output.note("earlier events are no longer kept");
@@ -51,8 +51,8 @@ public final class FollowOptions {
     }
 
     /** Passes events to a handler until the options end it. */
-    public static <T> int follow(Invocation run, Flow.Publisher<T> source, Follower.Taker<T> taker) {
-        return Follower.run(source, run.get(COUNT), run.find(TIME), taker);
+    public static <T> int follow(CliInvocation run, Flow.Publisher<T> source, SubscriptionReader.ItemHandler<T> taker) {
+        return SubscriptionReader.run(source, run.get(COUNT), run.find(TIME), taker);
     }
 
     /** An event as one object. */

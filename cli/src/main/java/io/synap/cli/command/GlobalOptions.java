@@ -1,9 +1,9 @@
 package io.synap.cli.command;
 
 import io.synap.cli.output.ColorChoice;
-import io.synap.cli.output.Output;
+import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.OutputFormat;
-import io.synap.cli.output.Style;
+import io.synap.cli.output.AnsiStyle;
 import io.synap.client.tls.TlsFiles;
 import io.synap.protocol.text.FilePaths;
 import io.synap.protocol.text.NotTextException;
@@ -21,39 +21,39 @@ import java.util.Optional;
 final class GlobalOptions {
     private static final String SERVER_DEFAULT = "127.0.0.1:15500";
 
-    private static final Parameter<List<String>> SERVERS = Parameter.texts(
+    private static final CliParameter<List<String>> SERVERS = CliParameter.texts(
             "--server HOST:PORT",
             "",
             "Server; if repeated, the first that answers. Default: $SYNAP_SERVER, then " + SERVER_DEFAULT + ".");
-    private static final Parameter<Path> AUTHORITIES = Parameter.file(
+    private static final CliParameter<Path> AUTHORITIES = CliParameter.file(
             "--cacert FILE",
             "",
             "Authorities that sign the server's certificate; default: $SYNAP_CACERT, then Java's.");
-    private static final Parameter<Path> CERTIFICATE = Parameter.file(
+    private static final CliParameter<Path> CERTIFICATE = CliParameter.file(
             "--cert FILE", "", "Client certificate, for servers that ask for one; default: $SYNAP_CERT.");
-    private static final Parameter<Path> KEY =
-            Parameter.file("--cert-key FILE", "", "Private key of the client certificate; default: $SYNAP_CERT_KEY.");
-    private static final Parameter<String> USER = Parameter.text(
+    private static final CliParameter<Path> KEY =
+            CliParameter.file("--cert-key FILE", "", "Private key of the client certificate; default: $SYNAP_CERT_KEY.");
+    private static final CliParameter<String> USER = CliParameter.text(
             "--user NAME", "", "User; the password is in $SYNAP_PASSWORD, or asked for. Default: $SYNAP_USER.");
-    private static final Parameter<Path> KEY_FILE =
-            Parameter.file("--key-file FILE", "", "File with an API key or a token; default: $SYNAP_KEY.");
-    private static final Parameter<OutputFormat> FORMAT = Parameter.constant(
+    private static final CliParameter<Path> KEY_FILE =
+            CliParameter.file("--key-file FILE", "", "File with an API key or a token; default: $SYNAP_KEY.");
+    private static final CliParameter<OutputFormat> FORMAT = CliParameter.constant(
                     "-o, --output FORMAT", OutputFormat.class, "Output format: table or json.")
             .withDefault(OutputFormat.TABLE);
-    private static final Parameter<Duration> DEADLINE =
-            Parameter.time("--deadline TIME", "", "Maximum time of a call, such as 500ms or 1m; default: 10s.");
-    private static final Parameter<ColorChoice> COLOR = Parameter.constant(
+    private static final CliParameter<Duration> DEADLINE =
+            CliParameter.time("--deadline TIME", "", "Maximum time of a call, such as 500ms or 1m; default: 10s.");
+    private static final CliParameter<ColorChoice> COLOR = CliParameter.constant(
                     "--color WHEN", ColorChoice.class, "Use colors: auto, always or never.")
             .withDefault(ColorChoice.AUTO);
-    private static final Parameter<Boolean> QUIET = Parameter.flag("-q, --quiet", "", "Print results only.");
-    static final Parameter<Boolean> HELP = Parameter.flag("-h, --help", "", "Show this help.");
+    private static final CliParameter<Boolean> QUIET = CliParameter.flag("-q, --quiet", "", "Print results only.");
+    static final CliParameter<Boolean> HELP = CliParameter.flag("-h, --help", "", "Show this help.");
 
-    static final List<Parameter<?>> ALL =
+    static final List<CliParameter<?>> ALL =
             List.of(SERVERS, USER, KEY_FILE, AUTHORITIES, CERTIFICATE, KEY, FORMAT, DEADLINE, COLOR, QUIET, HELP);
 
     private GlobalOptions() {}
 
-    static List<String> servers(Invocation run) {
+    static List<String> servers(CliInvocation run) {
         Optional<List<String>> servers = run.find(SERVERS);
         String configured = run.context().environment().getOrDefault("SYNAP_SERVER", "");
         return servers.orElseGet(() -> configured.isBlank()
@@ -61,7 +61,7 @@ final class GlobalOptions {
                 : Arrays.stream(configured.split(",", -1)).map(String::strip).toList());
     }
 
-    static TlsFiles tls(Invocation run) {
+    static TlsFiles tls(CliInvocation run) {
         Optional<Path> certificate = file(run, CERTIFICATE, "SYNAP_CERT");
         Optional<Path> key = file(run, KEY, "SYNAP_CERT_KEY");
         if (certificate.isPresent() != key.isPresent()) {
@@ -72,19 +72,19 @@ final class GlobalOptions {
                 certificate.flatMap(file -> key.map(own -> new TlsFiles.Identity(file, own))));
     }
 
-    static Login login(Invocation run) {
+    static CliCredentials login(CliInvocation run) {
         Map<String, String> environment = run.context().environment();
         Optional<Path> file = run.find(KEY_FILE);
         if (file.isPresent()) {
-            return new Login("", key(file.get()));
+            return new CliCredentials("", key(file.get()));
         }
-        Login configured = Login.of(environment);
+        CliCredentials configured = CliCredentials.of(environment);
         String user = run.find(USER).orElse(configured.user());
         if (user.isEmpty() || (configured.isPresent() && user.equals(configured.user()))) {
             return configured;
         }
-        String password = environment.getOrDefault(Login.PASSWORD, "");
-        return new Login(
+        String password = environment.getOrDefault(CliCredentials.PASSWORD, "");
+        return new CliCredentials(
                 user, password.isEmpty() ? run.context().connections().password(user, run.context()) : password);
     }
 
@@ -100,13 +100,13 @@ final class GlobalOptions {
         }
     }
 
-    private static Optional<Path> file(Invocation run, Parameter<Path> option, String variable) {
+    private static Optional<Path> file(CliInvocation run, CliParameter<Path> option, String variable) {
         String configured = run.context().environment().getOrDefault(variable, "");
         return run.find(option)
                 .or(() -> configured.isBlank() ? Optional.empty() : Optional.of(FilePaths.of(configured)));
     }
 
-    static Optional<Duration> deadline(Invocation run) {
+    static Optional<Duration> deadline(CliInvocation run) {
         Optional<Duration> deadline = run.find(DEADLINE);
         if (deadline.filter(Duration::isZero).isPresent()) {
             throw new IllegalArgumentException("'--deadline' must be more than 0");
@@ -114,14 +114,14 @@ final class GlobalOptions {
         return deadline;
     }
 
-    static Output output(Invocation run) {
+    static CliOutput output(CliInvocation run) {
         CommandContext context = run.context();
         TerminalInfo terminal = context.terminal();
         ColorChoice color = run.get(COLOR);
-        return new Output(
+        return new CliOutput(
                 context.out(),
                 context.err(),
-                new Output.Settings(
+                new CliOutput.Settings(
                         run.get(FORMAT),
                         style(color, terminal.out(), context.environment()),
                         style(color, terminal.err(), context.environment()),
@@ -131,7 +131,7 @@ final class GlobalOptions {
                         run.has(QUIET)));
     }
 
-    static Style style(ColorChoice color, boolean isTerminal, Map<String, String> environment) {
+    static AnsiStyle style(ColorChoice color, boolean isTerminal, Map<String, String> environment) {
         boolean isColored = switch (color) {
             case ALWAYS -> true;
             case NEVER -> false;
@@ -140,6 +140,6 @@ final class GlobalOptions {
                         && environment.getOrDefault("NO_COLOR", "").isEmpty()
                         && !environment.getOrDefault("TERM", "").equals("dumb");
         };
-        return isColored ? Style.COLORED : Style.PLAIN;
+        return isColored ? AnsiStyle.COLORED : AnsiStyle.PLAIN;
     }
 }

@@ -12,7 +12,7 @@ import java.util.Set;
  * @param name the value of {@code --encoding}, if there is one
  */
 public record InputEncoding(Optional<String> name) {
-    public static final Parameter<String> NAME = Parameter.text(
+    public static final CliParameter<String> NAME = CliParameter.text(
             "--encoding NAME",
             "",
             "Encoding of the input, such as windows-1252, or binary to read lines as bytes. UTF-8 and UTF-16 are"
@@ -21,7 +21,7 @@ public record InputEncoding(Optional<String> name) {
     private static final String BINARY = "binary";
     private static final Set<String> DETECTED = Set.of("UTF-8", "UTF-16", "UTF-32");
 
-    public static InputEncoding of(Invocation run) {
+    public static InputEncoding of(CliInvocation run) {
         return new InputEncoding(run.find(NAME));
     }
 

@@ -29,7 +29,7 @@ public final class SecretInput {
             return typed == null ? "" : new String(typed);
         }
         try {
-            String line = Confirmation.line(context.in());
+            String line = ConfirmationPrompt.line(context.in());
             if (line.indexOf(0) >= 0) {
                 throw new IllegalArgumentException("the password is not UTF-8");
             }

@@ -1,6 +1,6 @@
 package io.synap.cli.command;
 
-import io.synap.protocol.text.NearestWords;
+import io.synap.protocol.text.SpellingSuggester;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -20,13 +20,13 @@ final class UsageErrors {
 
     private UsageErrors() {}
 
-    static int report(ParameterException wrong, Failures failures) {
+    static int report(ParameterException wrong, CliErrorReporter failures) {
         CommandLine line = wrong.getCommandLine();
         String message = message(wrong);
         List<String> suggestions = suggestions(wrong);
         String hint = suggestions.isEmpty()
-                ? Failures.helpOf(line)
-                : "did you mean " + String.join(" or ", suggestions) + "? " + Failures.helpOf(line);
+                ? CliErrorReporter.helpOf(line)
+                : "did you mean " + String.join(" or ", suggestions) + "? " + CliErrorReporter.helpOf(line);
         return failures.print(line.getErr(), "USAGE " + message, hint, ExitCodes.USAGE);
     }
 
@@ -66,7 +66,7 @@ final class UsageErrors {
         if (wrong instanceof UnmatchedArgumentException unmatched) {
             String first = unmatched.getUnmatched().getFirst();
             if (first.startsWith("-")) {
-                return NearestWords.to(
+                return SpellingSuggester.to(
                         first.replaceFirst("=.*", ""),
                         line.getCommandSpec().optionsMap().keySet());
             }
@@ -75,14 +75,14 @@ final class UsageErrors {
                             inGroups(line, first).stream())
                     .toList();
             return elsewhere.isEmpty()
-                    ? NearestWords.to(first, line.getSubcommands().keySet())
+                    ? SpellingSuggester.to(first, line.getSubcommands().keySet())
                     : elsewhere;
         }
         ArgSpec argument = wrong.getArgSpec();
         return argument != null
                         && wrong.getValue() != null
                         && !allowed(argument).isEmpty()
-                ? NearestWords.to(wrong.getValue(), allowed(argument))
+                ? SpellingSuggester.to(wrong.getValue(), allowed(argument))
                 : List.of();
     }
 

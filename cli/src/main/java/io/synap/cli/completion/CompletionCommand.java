@@ -1,9 +1,9 @@
 package io.synap.cli.completion;
 
 import io.synap.cli.command.ClientCommand;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import picocli.AutoComplete;
@@ -23,7 +23,7 @@ public final class CompletionCommand {
         }
     }
 
-    private static final Parameter<Shell> SHELL = Parameter.constant("SHELL", Shell.class, "bash, zsh or fish.");
+    private static final CliParameter<Shell> SHELL = CliParameter.constant("SHELL", Shell.class, "bash, zsh or fish.");
 
     private CompletionCommand() {}
 
@@ -37,13 +37,13 @@ public final class CompletionCommand {
                 .runs(CompletionCommand::run);
     }
 
-    private static int run(Invocation run) {
+    private static int run(CliInvocation run) {
         CommandLine root = run.root();
         String script = switch (run.get(SHELL)) {
             // The script for bash starts with what zsh needs to run it.
             case BASH, ZSH -> AutoComplete.bash(root.getCommandName(), root);
             case FISH -> FishScript.of(root);
         };
-        return Printer.raw(run, script.getBytes(StandardCharsets.UTF_8));
+        return ResultPrinter.raw(run, script.getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -1,45 +1,45 @@
 package io.synap.cli.group;
 
-import static io.synap.cli.command.Printer.done;
-import static io.synap.cli.command.Printer.result;
-import static io.synap.cli.command.Printer.rows;
+import static io.synap.cli.command.ResultPrinter.done;
+import static io.synap.cli.command.ResultPrinter.result;
+import static io.synap.cli.command.ResultPrinter.rows;
 
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Pages;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.output.Columns;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.ListPaginator;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.time.Duration;
 import java.util.Map;
 
 /** The commands on exclusive consumer groups. Stateless. */
 public final class GroupCommands {
-    private static final Parameter<String> GROUP = Parameter.text("GROUP", "group_id", "");
-    private static final Parameter<String> MEMBER = Parameter.text("MEMBER", "member_id", "");
-    private static final Parameter<String> AS_MEMBER =
-            Parameter.text("--member MEMBER", "member_id", "Member that owns the partitions.");
-    private static final Parameter<Long> GENERATION =
-            Parameter.number("--generation N", "generation", "Generation in which the member owns them.");
-    private static final Parameter<Duration> SESSION_TIMEOUT = Parameter.time(
+    private static final CliParameter<String> GROUP = CliParameter.text("GROUP", "group_id", "");
+    private static final CliParameter<String> MEMBER = CliParameter.text("MEMBER", "member_id", "");
+    private static final CliParameter<String> AS_MEMBER =
+            CliParameter.text("--member MEMBER", "member_id", "Member that owns the partitions.");
+    private static final CliParameter<Long> GENERATION =
+            CliParameter.number("--generation N", "generation", "Generation in which the member owns them.");
+    private static final CliParameter<Duration> SESSION_TIMEOUT = CliParameter.time(
             "--session-timeout TIME", "session_timeout_ms", "Maximum time between heartbeats of a member.");
-    private static final Parameter<Map<Integer, Long>> OFFSETS =
-            Parameter.offsets("[PARTITION=OFFSET...]", "offsets", "");
-    private static final Parameter<String> END = Parameter.choice(
+    private static final CliParameter<Map<Integer, Long>> OFFSETS =
+            CliParameter.offsets("[PARTITION=OFFSET...]", "offsets", "");
+    private static final CliParameter<String> END = CliParameter.choice(
             "--to END", "to", "Set all partitions to the earliest or latest offset.", "earliest", "latest");
-    private static final Parameter<Long> PARTITION =
-            Parameter.number("-p, --partition N", "partition_id", "Only this partition.");
-    private static final Parameter<Long> RESET_PARTITION =
-            Parameter.number("-p, --partition N", "partition_id", "With --to: only this partition.");
+    private static final CliParameter<Long> PARTITION =
+            CliParameter.number("-p, --partition N", "partition_id", "Only this partition.");
+    private static final CliParameter<Long> RESET_PARTITION =
+            CliParameter.number("-p, --partition N", "partition_id", "With --to: only this partition.");
 
-    private static final Columns COMMITTED = new Columns()
+    private static final TableColumns COMMITTED = new TableColumns()
             .column("partition", "partition_id")
             .column("committed", "offset")
             .column("first", "first_offset")
             .column("next", "next_offset")
             .column("lag");
-    private static final Columns RESET =
-            new Columns().column("partition", "partition_id").column("offset");
+    private static final TableColumns RESET =
+            new TableColumns().column("partition", "partition_id").column("offset");
 
     private GroupCommands() {}
 
@@ -55,11 +55,11 @@ public final class GroupCommands {
     private static void addGroups(CommandGroup group) {
         group.command("create", "Create a group that reads a topic or a room.", GROUP)
                 .oneOf(
-                        Parameter.text("--topic TOPIC", "topic", "Read this topic."),
-                        Parameter.text("--room ROOM", "room", "Read this room, which counts as one partition."))
-                .with(Parameter.number(
+                        CliParameter.text("--topic TOPIC", "topic", "Read this topic."),
+                        CliParameter.text("--room ROOM", "room", "Read this room, which counts as one partition."))
+                .with(CliParameter.number(
                         "--partitions N", "partition_count", "Read only the first N partitions of the topic."))
-                .with(Parameter.choice(
+                .with(CliParameter.choice(
                         "--strategy HOW",
                         "strategy",
                         "How partitions are assigned to members: round-robin, range or sticky; default: round-robin.",
@@ -73,7 +73,7 @@ public final class GroupCommands {
                                 + created.get("partition_count").integer() + " partitions, "
                                 + created.get("strategy").text()));
         group.command("list", "List the names of all exclusive groups.")
-                .runs(run -> result().print(run, new Value.Sequence(Pages.names(run, "group.list", "groups"))));
+                .runs(run -> result().print(run, new Value.Sequence(ListPaginator.names(run, "group.list", "groups"))));
         group.command("stats", "Show the members, partitions and lag of a group.", GROUP)
                 .calls("group.stats", result());
         group.command("delete", "Delete a group with its committed offsets.", GROUP)
@@ -83,7 +83,7 @@ public final class GroupCommands {
     private static void addMembers(CommandGroup group) {
         group.command("join", "Join a group and print the assignment. Use heartbeat to stay a member.", GROUP)
                 .with(
-                        Parameter.text("[MEMBER]", "member_id", "ID of the member; default: assigned by the server."),
+                        CliParameter.text("[MEMBER]", "member_id", "ID of the member; default: assigned by the server."),
                         SESSION_TIMEOUT)
                 .calls("group.join", result());
         group.command("leave", "Leave a group. The other members take over the partitions.", GROUP, MEMBER)
@@ -92,7 +92,7 @@ public final class GroupCommands {
                         "heartbeat",
                         "Send a heartbeat of a member. Exit code 1 if the generation of the group is not --generation.")
                 .with(GROUP, MEMBER)
-                .with(Parameter.number("--generation N", "generation", "Generation that the member knows."))
+                .with(CliParameter.number("--generation N", "generation", "Generation that the member knows."))
                 .calls(
                         "group.heartbeat",
                         done(answer -> "generation " + answer.get("generation").integer())
@@ -108,7 +108,7 @@ public final class GroupCommands {
                         "Commit the offsets of the next events to read. Requires --member and --generation if the"
                                 + " group has members.")
                 .with(GROUP)
-                .with(Parameter.offsets("PARTITION=OFFSET...", "offsets", ""), AS_MEMBER, GENERATION)
+                .with(CliParameter.offsets("PARTITION=OFFSET...", "offsets", ""), AS_MEMBER, GENERATION)
                 .runs(GroupCommands::commit);
         group.command("offsets", "Show the committed offset and the lag of each partition.", GROUP, PARTITION)
                 .runs(GroupCommands::printOffsets);
@@ -121,20 +121,20 @@ public final class GroupCommands {
                 .runs(GroupCommands::reset);
     }
 
-    private static int commit(Invocation run) {
+    private static int commit(CliInvocation run) {
         if (run.has(AS_MEMBER) != run.has(GENERATION)) {
             throw run.misused("use --member and --generation together");
         }
         return done("committed").print(run, run.call("group.commit"));
     }
 
-    private static int printOffsets(Invocation run) {
+    private static int printOffsets(CliInvocation run) {
         return run.has(PARTITION)
                 ? result().print(run, run.call("group.offset"))
                 : rows("offsets", COMMITTED).print(run, run.call("group.offsets"));
     }
 
-    private static int reset(Invocation run) {
+    private static int reset(CliInvocation run) {
         if (run.has(END) == run.has(OFFSETS) || (run.has(RESET_PARTITION) && !run.has(END))) {
             throw run.misused("use either PARTITION=OFFSET or --to");
         }

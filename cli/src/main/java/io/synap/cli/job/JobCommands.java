@@ -1,42 +1,42 @@
 package io.synap.cli.job;
 
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
-import io.synap.cli.output.Columns;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
+import io.synap.cli.output.TableColumns;
 import java.util.List;
 
 /** The commands on types of jobs, their runs and their schedules. Stateless. */
 public final class JobCommands {
-    private static final Parameter<String> TYPE = Parameter.text("TYPE", "type", "");
-    private static final Parameter<String> ID = Parameter.text("ID", "id", "");
-    private static final Parameter<String> PAYLOAD =
-            Parameter.json("--payload JSON", "payload", "What the handler gets.");
-    private static final Parameter<String> ZONE =
-            Parameter.text("--time-zone ZONE", "time_zone", "Such as Europe/Berlin; UTC by default.");
-    private static final Parameter<String> CRON =
-            Parameter.text("--cron EXPRESSION", "cron", "Five fields, six with seconds, or a name such as @daily.");
-    private static final Parameter<String> OF_TYPE = Parameter.text("--type TYPE", "type", "Only those of this type.");
-    private static final Printer OK = Printer.done("OK");
-    private static final Printer STARTED = Printer.done(run -> run.get("id").text());
+    private static final CliParameter<String> TYPE = CliParameter.text("TYPE", "type", "");
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+    private static final CliParameter<String> PAYLOAD =
+            CliParameter.json("--payload JSON", "payload", "What the handler gets.");
+    private static final CliParameter<String> ZONE =
+            CliParameter.text("--time-zone ZONE", "time_zone", "Such as Europe/Berlin; UTC by default.");
+    private static final CliParameter<String> CRON =
+            CliParameter.text("--cron EXPRESSION", "cron", "Five fields, six with seconds, or a name such as @daily.");
+    private static final CliParameter<String> OF_TYPE = CliParameter.text("--type TYPE", "type", "Only those of this type.");
+    private static final ResultPrinter OK = ResultPrinter.done("OK");
+    private static final ResultPrinter STARTED = ResultPrinter.done(run -> run.get("id").text());
 
-    private static final List<Parameter<?>> SETTINGS = List.of(
-            Parameter.text("--description TEXT", "description", "What its jobs do."),
-            Parameter.text("--url URL", "url", "Address of the webhook."),
-            Parameter.text("--secret SECRET", "secret", "Signs the webhook; by default the server makes one."),
-            Parameter.number("--concurrency COUNT", "concurrency", "Calls of the webhook at the same time."),
-            Parameter.number("--attempts COUNT", "attempts_max", "Attempts until a job is a dead letter."),
-            Parameter.time("--backoff TIME", "backoff_ms", "Pause after the first failed attempt."),
-            Parameter.time("--lease TIME", "timeout_ms", "Time that a worker or a webhook has for an attempt."));
+    private static final List<CliParameter<?>> SETTINGS = List.of(
+            CliParameter.text("--description TEXT", "description", "What its jobs do."),
+            CliParameter.text("--url URL", "url", "Address of the webhook."),
+            CliParameter.text("--secret SECRET", "secret", "Signs the webhook; by default the server makes one."),
+            CliParameter.number("--concurrency COUNT", "concurrency", "Calls of the webhook at the same time."),
+            CliParameter.number("--attempts COUNT", "attempts_max", "Attempts until a job is a dead letter."),
+            CliParameter.time("--backoff TIME", "backoff_ms", "Pause after the first failed attempt."),
+            CliParameter.time("--lease TIME", "timeout_ms", "Time that a worker or a webhook has for an attempt."));
 
-    private static final List<Parameter<?>> SCHEDULE = List.of(
+    private static final List<CliParameter<?>> SCHEDULE = List.of(
             ZONE,
             PAYLOAD,
-            Parameter.time("--jitter TIME", "jitter_ms", "Longest delay that is added to a tick."),
-            Parameter.choice(
+            CliParameter.time("--jitter TIME", "jitter_ms", "Longest delay that is added to a tick."),
+            CliParameter.choice(
                     "--missed POLICY", "missed", "Which missed ticks run: skip, one or all.", "skip", "one", "all"),
-            Parameter.number("--missed-max COUNT", "missed_max", "Most missed ticks that run with all."),
-            Parameter.time("--late-max TIME", "late_ms_max", "A tick that is later than this is missed."));
+            CliParameter.number("--missed-max COUNT", "missed_max", "Most missed ticks that run with all."),
+            CliParameter.time("--late-max TIME", "late_ms_max", "A tick that is later than this is missed."));
 
     private JobCommands() {}
 
@@ -46,52 +46,52 @@ public final class JobCommands {
         jobs.command("list", "List the types of jobs.")
                 .lists(
                         "jobs.list",
-                        new Columns()
+                        new TableColumns()
                                 .column("type")
                                 .column("handler")
                                 .column("waiting")
                                 .column("running")
                                 .column("dead_letters"));
         jobs.command("create", "Create a type of job. The secret of a webhook is shown only here.", TYPE)
-                .with(Parameter.choice("--handler HANDLER", "handler", "worker or webhook.", "worker", "webhook")
+                .with(CliParameter.choice("--handler HANDLER", "handler", "worker or webhook.", "worker", "webhook")
                         .required())
                 .with(SETTINGS)
                 .calls(
                         "jobs.create_type",
-                        Printer.done(made -> made.get("secret").textIfAny().orElse("OK")));
-        jobs.command("show", "Show a type of job.", TYPE).calls("jobs.get_type", Printer.result());
+                        ResultPrinter.done(made -> made.get("secret").textIfAny().orElse("OK")));
+        jobs.command("show", "Show a type of job.", TYPE).calls("jobs.get_type", ResultPrinter.result());
         jobs.command("change", "Change a type of job.", TYPE).with(SETTINGS).calls("jobs.update_type", OK);
         jobs.command("delete", "Delete a type of job with its queue and its history.", TYPE)
                 .calls("jobs.delete_type", OK);
         jobs.command("run", "Publish a job, and print its id.", TYPE, PAYLOAD)
                 .with(
-                        Parameter.time("--delay TIME", "delay_ms", "Time until a worker can receive it."),
-                        Parameter.text("--once KEY", "key", "Publish nothing if the history has a job with this key."),
-                        Parameter.text("--correlation-id ID", "correlation_id", "Chain that the job belongs to."),
-                        Parameter.text("--causation-id ID", "causation_id", "What has caused the job."))
+                        CliParameter.time("--delay TIME", "delay_ms", "Time until a worker can receive it."),
+                        CliParameter.text("--once KEY", "key", "Publish nothing if the history has a job with this key."),
+                        CliParameter.text("--correlation-id ID", "correlation_id", "Chain that the job belongs to."),
+                        CliParameter.text("--causation-id ID", "causation_id", "What has caused the job."))
                 .calls("jobs.run", STARTED);
         jobs.command(
                         "progress",
                         "Report the progress or the result of a received job.",
                         TYPE,
-                        Parameter.text("RECEIPT", "receipt", ""))
+                        CliParameter.text("RECEIPT", "receipt", ""))
                 .with(
-                        Parameter.number("--percent NUMBER", "progress", "From 0 to 100."),
-                        Parameter.text("--note TEXT", "note", "What the worker is doing."),
-                        Parameter.json("--result JSON", "result", "What the job has produced."))
+                        CliParameter.number("--percent NUMBER", "progress", "From 0 to 100."),
+                        CliParameter.text("--note TEXT", "note", "What the worker is doing."),
+                        CliParameter.json("--result JSON", "result", "What the job has produced."))
                 .calls("jobs.report", OK);
         jobs.command("history", "List the runs of jobs, the newest first.", OF_TYPE)
-                .with(Parameter.text("--status STATUS", "status", "Only those with this status, such as dead."))
+                .with(CliParameter.text("--status STATUS", "status", "Only those with this status, such as dead."))
                 .lists(
                         "jobs.list_runs",
-                        new Columns()
+                        new TableColumns()
                                 .column("id")
                                 .column("type")
                                 .column("status")
                                 .column("attempts")
                                 .instant("created", "created_ms")
                                 .column("last_error"));
-        jobs.command("status", "Show a run with its result.", ID).calls("jobs.get_run", Printer.result());
+        jobs.command("status", "Show a run with its result.", ID).calls("jobs.get_run", ResultPrinter.result());
         return jobs;
     }
 
@@ -101,7 +101,7 @@ public final class JobCommands {
                 .command("list", "List the schedules.", OF_TYPE)
                 .lists(
                         "jobs.list_schedules",
-                        new Columns()
+                        new TableColumns()
                                 .column("id")
                                 .column("type")
                                 .column("cron")
@@ -112,7 +112,7 @@ public final class JobCommands {
                 .command("create", "Create a schedule.", ID, TYPE, CRON.required())
                 .with(SCHEDULE)
                 .calls("jobs.create_schedule", OK);
-        schedules.command("show", "Show a schedule.", ID).calls("jobs.get_schedule", Printer.result());
+        schedules.command("show", "Show a schedule.", ID).calls("jobs.get_schedule", ResultPrinter.result());
         schedules
                 .command("change", "Change a schedule.", ID, CRON)
                 .with(SCHEDULE)
@@ -128,13 +128,13 @@ public final class JobCommands {
         schedules
                 .command("times", "Print the next ticks of an expression or a schedule.", CRON, ZONE)
                 .with(
-                        Parameter.text(
+                        CliParameter.text(
                                 "--schedule ID", "schedule", "Use the expression and the zone of this schedule."),
-                        Parameter.instant("--from TIME", "from", "Start after this time."),
-                        Parameter.number("--count COUNT", "count", "How many; 5 by default."))
+                        CliParameter.instant("--from TIME", "from", "Start after this time."),
+                        CliParameter.number("--count COUNT", "count", "How many; 5 by default."))
                 .calls(
                         "jobs.get_times",
-                        Printer.done(found -> String.join(
+                        ResultPrinter.done(found -> String.join(
                                 "\n",
                                 found.get("times").elements().stream()
                                         .map(time -> time.get("local").text())

@@ -2,12 +2,12 @@ package io.synap.cli.kv;
 
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.RequestBuilder;
 import io.synap.cli.command.ValueArgument;
-import io.synap.cli.output.JsonText;
-import io.synap.cli.output.Progress;
+import io.synap.cli.output.JsonValueFormatter;
+import io.synap.cli.output.ProgressBar;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
@@ -26,9 +26,9 @@ import java.util.concurrent.CompletionStage;
 final class KeyExport {
     private static final int PAGE_KEYS = 500;
 
-    private static final Parameter<Path> FILE =
-            Parameter.file("[FILE]", "", "File to write; default: standard output, also as -.");
-    private static final Parameter<String> PATTERN = Parameter.text(
+    private static final CliParameter<Path> FILE =
+            CliParameter.file("[FILE]", "", "File to write; default: standard output, also as -.");
+    private static final CliParameter<String> PATTERN = CliParameter.text(
                     "--match PATTERN", "pattern", "Only keys that match a pattern such as user:*.")
             .withDefault("*");
 
@@ -43,11 +43,11 @@ final class KeyExport {
                 .runs(KeyExport::run);
     }
 
-    private static int run(Invocation run) throws IOException {
+    private static int run(CliInvocation run) throws IOException {
         SynapClient client = run.client();
         long total = run.has(PATTERN) ? 0 : run.call("kv.dbsize").get("size").integer();
         try (OutputStream target = target(run);
-                Progress progress = run.output().progress("export", total)) {
+                ProgressBar progress = run.output().progress("export", total)) {
             Optional<String> cursor = Optional.empty();
             do {
                 RequestBuilder page = run.request().number("limit", PAGE_KEYS);
@@ -61,7 +61,7 @@ final class KeyExport {
         return ExitCodes.OK;
     }
 
-    private static OutputStream target(Invocation run) throws IOException {
+    private static OutputStream target(CliInvocation run) throws IOException {
         Optional<Path> file = run.find(FILE).filter(path -> !path.toString().equals(ValueArgument.STANDARD));
         if (file.isPresent()) {
             return new BufferedOutputStream(Files.newOutputStream(file.get()));
@@ -85,10 +85,10 @@ final class KeyExport {
         }
         int written = 0;
         for (int i = 0; i < keys.size(); i++) {
-            Value value = Invocation.await(values.get(i));
-            Value deadline = Invocation.await(deadlines.get(i)).get("expire_at_ms");
+            Value value = CliInvocation.await(values.get(i));
+            Value deadline = CliInvocation.await(deadlines.get(i)).get("expire_at_ms");
             if (!value.isNull()) {
-                String line = JsonText.of(KeyRecord.line(keys.get(i), value, deadline)) + '\n';
+                String line = JsonValueFormatter.of(ExportedKey.line(keys.get(i), value, deadline)) + '\n';
                 target.write(line.getBytes(StandardCharsets.UTF_8));
                 written++;
             }

@@ -3,11 +3,11 @@ package io.synap.cli.kv;
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.InputEncoding;
-import io.synap.cli.command.InputLines;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
+import io.synap.cli.command.InputLineReader;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ValueArgument;
-import io.synap.cli.output.Progress;
+import io.synap.cli.output.ProgressBar;
 import io.synap.client.SynapClient;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,9 +18,9 @@ import java.util.Optional;
 
 /** Sets keys from lines of JSON. Stateless. */
 final class KeyImport {
-    private static final Parameter<Path> FILE =
-            Parameter.file("[FILE]", "", "File to read; default: standard input, also as -.");
-    private static final Parameter<Boolean> ONLY_IF_ABSENT = Parameter.flag("--nx", "", "Do not change existing keys.");
+    private static final CliParameter<Path> FILE =
+            CliParameter.file("[FILE]", "", "File to read; default: standard input, also as -.");
+    private static final CliParameter<Boolean> ONLY_IF_ABSENT = CliParameter.flag("--nx", "", "Do not change existing keys.");
 
     private KeyImport() {}
 
@@ -30,15 +30,15 @@ final class KeyImport {
                 .runs(KeyImport::run);
     }
 
-    private static int run(Invocation run) throws IOException {
+    private static int run(CliInvocation run) throws IOException {
         SynapClient client = run.client();
         Optional<Path> file = run.find(FILE);
         InputStream standardInput = run.context().in();
         long total = total(run);
         try (InputStream in = file.isPresent() ? ValueArgument.open(file.get(), standardInput) : standardInput;
-                Progress progress = run.output().progress("import", total)) {
-            KeyWriter writer = new KeyWriter(client, run.has(ONLY_IF_ABSENT), progress);
-            InputLines lines = new InputLines(in, InputEncoding.of(run));
+                ProgressBar progress = run.output().progress("import", total)) {
+            BatchKeyWriter writer = new BatchKeyWriter(client, run.has(ONLY_IF_ABSENT), progress);
+            InputLineReader lines = new InputLineReader(in, InputEncoding.of(run));
             try {
                 for (Optional<byte[]> line = lines.next(); line.isPresent(); line = lines.next()) {
                     writer.add(record(line.get(), lines.number()));
@@ -52,22 +52,22 @@ final class KeyImport {
         return ExitCodes.OK;
     }
 
-    private static KeyRecord record(byte[] line, long number) {
+    private static ExportedKey record(byte[] line, long number) {
         try {
-            return KeyRecord.parse(new String(line, StandardCharsets.UTF_8));
+            return ExportedKey.parse(new String(line, StandardCharsets.UTF_8));
         } catch (IllegalArgumentException wrong) {
             throw new IllegalArgumentException("line " + number + ": " + wrong.getMessage(), wrong);
         }
     }
 
     /** The number of lines of a file, for the progress bar. A pipe can be read only once and is not counted. */
-    private static long total(Invocation run) throws IOException {
+    private static long total(CliInvocation run) throws IOException {
         Optional<Path> file = run.find(FILE);
         if (!run.output().showsProgress() || !file.filter(Files::isRegularFile).isPresent()) {
             return 0;
         }
         try (InputStream in = Files.newInputStream(file.get())) {
-            InputLines lines = new InputLines(in, InputEncoding.of(run));
+            InputLineReader lines = new InputLineReader(in, InputEncoding.of(run));
             long count = 0;
             while (lines.next().isPresent()) {
                 count++;

@@ -1,24 +1,24 @@
 package io.synap.cli.kv;
 
-import static io.synap.cli.command.Printer.count;
-import static io.synap.cli.command.Printer.done;
-import static io.synap.cli.command.Printer.field;
-import static io.synap.cli.command.Printer.number;
-import static io.synap.cli.command.Printer.result;
+import static io.synap.cli.command.ResultPrinter.count;
+import static io.synap.cli.command.ResultPrinter.done;
+import static io.synap.cli.command.ResultPrinter.field;
+import static io.synap.cli.command.ResultPrinter.number;
+import static io.synap.cli.command.ResultPrinter.result;
 
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.Confirmation;
+import io.synap.cli.command.ConfirmationPrompt;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.RequestBuilder;
-import io.synap.cli.output.EventText;
-import io.synap.cli.output.Fields;
-import io.synap.cli.output.Output;
-import io.synap.cli.output.PlainText;
-import io.synap.cli.output.Style;
+import io.synap.cli.output.EventLineBuilder;
+import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.PlainTextFormatter;
+import io.synap.cli.output.AnsiStyle;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
 import io.synap.protocol.text.Durations;
@@ -33,34 +33,34 @@ import java.util.Optional;
 public final class KvCommands {
     private static final int PAGE_KEYS = 1000;
 
-    private static final Parameter<String> KEY = Parameter.text("KEY", "key", "");
-    private static final Parameter<List<String>> KEYS = Parameter.texts("KEY...", "keys", "");
-    private static final Parameter<String> SOURCE = Parameter.text("FROM", "source", "");
-    private static final Parameter<String> DESTINATION = Parameter.text("TO", "destination", "");
-    private static final Parameter<String> VALUE =
-            Parameter.content("VALUE", "value", "Text, - for standard input, or @FILE for a file.");
-    private static final Parameter<Boolean> BASE64 = Parameter.flag("--base64", "", "VALUE is base64.");
-    private static final Parameter<Boolean> RAW =
-            Parameter.flag("--raw", "", "Print the bytes unchanged, without a newline.");
-    private static final Parameter<Duration> TTL =
-            Parameter.time("--ttl TIME", "ttl_ms", "Time to live, such as 500ms, 30s or 2d.");
-    private static final Parameter<Instant> EXPIRE_AT =
-            Parameter.instant("--at INSTANT", "expire_at_ms", "Time of expiry, such as 2030-01-31T12:00:00Z.");
-    private static final Parameter<Duration> LIFETIME =
-            Parameter.time("[TIME]", "ttl_ms", "Time to live, such as 30s.");
-    private static final Parameter<Boolean> PERSIST = Parameter.flag("--persist", "persist", "Remove the expiry.");
-    private static final Parameter<Boolean> PRINT_OLD = Parameter.flag("--get", "get", "Print the old value.");
-    private static final Parameter<Long> AMOUNT =
-            Parameter.number("--by N", "amount", "Amount; default: 1.").withDefault(1L);
-    private static final Parameter<Map<String, String>> KEY_VALUES =
-            Parameter.pairs("KEY=VALUE...", "", "VALUE is text, - for standard input, or @FILE for a file.");
-    private static final Parameter<Boolean> NONE_EXISTS =
-            Parameter.flag("--nx", "", "Only if none of the keys exists.");
-    private static final Parameter<Boolean> NO_DESTINATION = Parameter.flag("--nx", "", "Only if TO does not exist.");
-    private static final Parameter<String> PATTERN = Parameter.text(
+    private static final CliParameter<String> KEY = CliParameter.text("KEY", "key", "");
+    private static final CliParameter<List<String>> KEYS = CliParameter.texts("KEY...", "keys", "");
+    private static final CliParameter<String> SOURCE = CliParameter.text("FROM", "source", "");
+    private static final CliParameter<String> DESTINATION = CliParameter.text("TO", "destination", "");
+    private static final CliParameter<String> VALUE =
+            CliParameter.content("VALUE", "value", "Text, - for standard input, or @FILE for a file.");
+    private static final CliParameter<Boolean> BASE64 = CliParameter.flag("--base64", "", "VALUE is base64.");
+    private static final CliParameter<Boolean> RAW =
+            CliParameter.flag("--raw", "", "Print the bytes unchanged, without a newline.");
+    private static final CliParameter<Duration> TTL =
+            CliParameter.time("--ttl TIME", "ttl_ms", "Time to live, such as 500ms, 30s or 2d.");
+    private static final CliParameter<Instant> EXPIRE_AT =
+            CliParameter.instant("--at INSTANT", "expire_at_ms", "Time of expiry, such as 2030-01-31T12:00:00Z.");
+    private static final CliParameter<Duration> LIFETIME =
+            CliParameter.time("[TIME]", "ttl_ms", "Time to live, such as 30s.");
+    private static final CliParameter<Boolean> PERSIST = CliParameter.flag("--persist", "persist", "Remove the expiry.");
+    private static final CliParameter<Boolean> PRINT_OLD = CliParameter.flag("--get", "get", "Print the old value.");
+    private static final CliParameter<Long> AMOUNT =
+            CliParameter.number("--by N", "amount", "Amount; default: 1.").withDefault(1L);
+    private static final CliParameter<Map<String, String>> KEY_VALUES =
+            CliParameter.pairs("KEY=VALUE...", "", "VALUE is text, - for standard input, or @FILE for a file.");
+    private static final CliParameter<Boolean> NONE_EXISTS =
+            CliParameter.flag("--nx", "", "Only if none of the keys exists.");
+    private static final CliParameter<Boolean> NO_DESTINATION = CliParameter.flag("--nx", "", "Only if TO does not exist.");
+    private static final CliParameter<String> PATTERN = CliParameter.text(
                     "[PATTERN]", "pattern", "A pattern such as user:*; default: all keys.")
             .withDefault("*");
-    private static final Parameter<Long> LIMIT = Parameter.number(
+    private static final CliParameter<Long> LIMIT = CliParameter.number(
                     "--limit N", "", "Maximum number of keys; default: 0, no limit.")
             .withDefault(0L);
 
@@ -81,10 +81,10 @@ public final class KvCommands {
         kv.command("set", "Set the value of a key. Exit code 1 if a condition such as --nx was not met.")
                 .with(KEY, VALUE, BASE64)
                 .with(TTL, EXPIRE_AT)
-                .with(Parameter.flag("--keep-ttl", "keep_ttl", "Keep the current expiry."))
-                .with(Parameter.flag("--nx", "nx", "Only if the key does not exist."))
-                .with(Parameter.flag("--xx", "xx", "Only if the key exists."))
-                .with(Parameter.number(
+                .with(CliParameter.flag("--keep-ttl", "keep_ttl", "Keep the current expiry."))
+                .with(CliParameter.flag("--nx", "nx", "Only if the key does not exist."))
+                .with(CliParameter.flag("--xx", "xx", "Only if the key exists."))
+                .with(CliParameter.number(
                         "--if-version N", "if_version", "Only if the key has this version; 0 if it must not exist."))
                 .with(PRINT_OLD)
                 .calls("kv.set", KvCommands::printWritten);
@@ -112,13 +112,13 @@ public final class KvCommands {
         kv.command("strlen", "Print the length of a value in bytes; 0 if the key does not exist.", KEY)
                 .calls("kv.strlen", number("length"));
         kv.command("getrange", "Print a part of a value.", KEY)
-                .with(Parameter.signed(
+                .with(CliParameter.signed(
                         "START", "start", "Offset of the first byte; a negative offset counts from the end."))
-                .with(Parameter.signed("END", "end", "Offset of the last byte, inclusive."))
+                .with(CliParameter.signed("END", "end", "Offset of the last byte, inclusive."))
                 .with(RAW)
                 .calls("kv.getrange", KvCommands::printValue);
         kv.command("setrange", "Overwrite a part of a value.", KEY, VALUE, BASE64)
-                .with(Parameter.number("--offset N", "offset", "Offset in bytes at which VALUE is written.")
+                .with(CliParameter.number("--offset N", "offset", "Offset in bytes at which VALUE is written.")
                         .required())
                 .calls("kv.setrange", done(KvCommands::length));
         kv.command("incr", "Increment the integer value of a key and print the result.", KEY, AMOUNT)
@@ -126,7 +126,7 @@ public final class KvCommands {
         kv.command("decr", "Decrement the integer value of a key and print the result.", KEY, AMOUNT)
                 .calls("kv.decr", number("value"));
         kv.command("incrbyfloat", "Add a decimal number to the value of a key and print the result.", KEY)
-                .with(Parameter.decimal("AMOUNT", "amount", ""))
+                .with(CliParameter.decimal("AMOUNT", "amount", ""))
                 .calls("kv.incrbyfloat", number("value"));
     }
 
@@ -145,7 +145,7 @@ public final class KvCommands {
         kv.command("rename", "Rename a key.", SOURCE, DESTINATION, NO_DESTINATION)
                 .runs(run -> done("OK").print(run, run.call(run.has(NO_DESTINATION) ? "key.renamenx" : "key.rename")));
         kv.command("copy", "Copy a key.", SOURCE, DESTINATION)
-                .with(Parameter.flag("--replace", "replace", "Overwrite TO if it exists."))
+                .with(CliParameter.flag("--replace", "replace", "Overwrite TO if it exists."))
                 .calls("key.copy", done("OK"));
         kv.command("randomkey", "Print a random key.")
                 .calls(
@@ -161,13 +161,13 @@ public final class KvCommands {
     private static void addKeyspace(CommandGroup kv) {
         kv.command("keys", "List keys, one per line, in no particular order.", PATTERN)
                 .alias("scan")
-                .with(Parameter.text("--prefix TEXT", "prefix", "Only keys that start with TEXT."), LIMIT)
+                .with(CliParameter.text("--prefix TEXT", "prefix", "Only keys that start with TEXT."), LIMIT)
                 .runs(KvCommands::listKeys);
         kv.command("dbsize", "Print the number of keys.").alias("count").calls("kv.dbsize", number("size"));
         kv.command("stats", "Show statistics of all keys.").calls("kv.stats", result());
         kv.command("memory", "Print the memory usage of a key in bytes.", KEY)
                 .calls("memory.usage", number("bytes").okIf(result -> has(result, "bytes")));
-        kv.command("flushall", "Delete all keys.", Confirmation.YES)
+        kv.command("flushall", "Delete all keys.", ConfirmationPrompt.YES)
                 .alias("flush")
                 .runs(KvCommands::deleteAll);
         kv.add(watch());
@@ -178,15 +178,15 @@ public final class KvCommands {
     /** Also a command outside the group. */
     public static ClientCommand watch() {
         return new ClientCommand("watch", "Print changes of keys with their values as they happen.")
-                .with(Parameter.texts("PATTERN...", "keys", "A key, or a pattern such as user:*."))
-                .with(Parameter.text("--cursor CURSOR", "cursor", "Continue after the event with this cursor."))
+                .with(CliParameter.texts("PATTERN...", "keys", "A key, or a pattern such as user:*."))
+                .with(CliParameter.text("--cursor CURSOR", "cursor", "Continue after the event with this cursor."))
                 .follows("kv.watch", "watching %s; Ctrl-C ends it", KvCommands::describe);
     }
 
-    private static String describe(Style style, WireEvent event) {
+    private static String describe(AnsiStyle style, WireEvent event) {
         return event.type().equals("gap")
-                ? EventText.missing(style)
-                : new EventText(style)
+                ? EventLineBuilder.missing(style)
+                : new EventLineBuilder(style)
                         .time(event.get("timestamp"))
                         .kind(event.get("event").text())
                         .name(event.get("key"))
@@ -204,15 +204,15 @@ public final class KvCommands {
         return "OK, " + result.get("length").integer() + " bytes";
     }
 
-    private static int printValue(Invocation run, Value value) {
+    private static int printValue(CliInvocation run, Value value) {
         return run.has(RAW) && !value.isNull()
-                ? Printer.raw(run, value.bytes())
+                ? ResultPrinter.raw(run, value.bytes())
                 : result().okIf(stored -> !stored.isNull()).print(run, value);
     }
 
-    private static int printWritten(Invocation run, Value result) {
+    private static int printWritten(CliInvocation run, Value result) {
         boolean written = result.get("written").flag();
-        Output output = run.output();
+        CliOutput output = run.output();
         if (run.has(PRINT_OLD) && !output.isJson()) {
             output.result(result.get("old_value"));
         } else {
@@ -221,27 +221,27 @@ public final class KvCommands {
         return written ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static int printChanged(Invocation run, Value result) {
+    private static int printChanged(CliInvocation run, Value result) {
         boolean changed = result.get("result").flag();
         run.output().done(result, changed ? "OK" : "unchanged");
         return changed ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static int printValues(Invocation run, Value result) {
+    private static int printValues(CliInvocation run, Value result) {
         List<String> keys = run.get(KEYS);
         List<Value> values = result.get("values").elements();
         List<Value> rows = new ArrayList<>();
         for (int i = 0; i < values.size(); i++) {
-            rows.add(new Fields()
+            rows.add(new OutputObjectBuilder()
                     .text("key", keys.get(i))
-                    .value("value", KeyRecord.asText(values.get(i)))
+                    .value("value", ExportedKey.asText(values.get(i)))
                     .make());
         }
         run.output().rows(List.of("key", "value"), rows);
         return values.stream().noneMatch(Value::isNull) ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static int printLifetime(Invocation run, Value result) {
+    private static int printLifetime(CliInvocation run, Value result) {
         boolean exists = result.get("exists").flag();
         Value millis = result.get("ttl_ms");
         String text = millis.isNull() ? "never expires" : Durations.text(rounded(millis.integer()));
@@ -254,21 +254,21 @@ public final class KvCommands {
         return millis < 10_000 ? Duration.ofMillis(millis) : Duration.ofSeconds((millis + 500) / 1000);
     }
 
-    private static int getAndExpire(Invocation run) {
+    private static int getAndExpire(CliInvocation run) {
         if (run.has(PERSIST) == (run.has(TTL) || run.has(EXPIRE_AT))) {
             throw run.misused("use one of --ttl, --at and --persist");
         }
         return printValue(run, run.call("kv.getex"));
     }
 
-    private static int expire(Invocation run) {
+    private static int expire(CliInvocation run) {
         if (run.has(LIFETIME) == run.has(EXPIRE_AT)) {
             throw run.misused("use either TIME or --at");
         }
         return printChanged(run, run.call("kv.expire"));
     }
 
-    private static int setSeveral(Invocation run) {
+    private static int setSeveral(CliInvocation run) {
         List<RequestBuilder> pairs = new ArrayList<>();
         run.get(KEY_VALUES)
                 .forEach((key, value) ->
@@ -280,7 +280,7 @@ public final class KvCommands {
         return written ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static int exist(Invocation run) {
+    private static int exist(CliInvocation run) {
         List<Value> rows = run.get(KEYS).stream()
                 .map(key -> run.call("kv.exists", new RequestBuilder().text("key", key)))
                 .toList();
@@ -292,8 +292,8 @@ public final class KvCommands {
         return rows.stream().allMatch(row -> row.get("exists").flag()) ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static int listKeys(Invocation run) {
-        Output output = run.output();
+    private static int listKeys(CliInvocation run) {
+        CliOutput output = run.output();
         long left = run.get(LIMIT) > 0 ? run.get(LIMIT) : Long.MAX_VALUE;
         Optional<String> cursor = Optional.empty();
         do {
@@ -301,7 +301,7 @@ public final class KvCommands {
             cursor.ifPresent(at -> page.text("cursor", at));
             Value result = run.call("kv.scan", page);
             List<Value> keys = result.get("keys").elements();
-            keys.forEach(key -> output.event(key, PlainText.of(key)));
+            keys.forEach(key -> output.event(key, PlainTextFormatter.of(key)));
             output.flush();
             left -= keys.size();
             cursor = result.get("cursor").textIfAny();
@@ -309,8 +309,8 @@ public final class KvCommands {
         return ExitCodes.OK;
     }
 
-    private static int deleteAll(Invocation run) {
-        if (!Confirmation.isConfirmed(run, "Delete ALL keys?")) {
+    private static int deleteAll(CliInvocation run) {
+        if (!ConfirmationPrompt.isConfirmed(run, "Delete ALL keys?")) {
             run.output().note("nothing was deleted");
             return ExitCodes.NEGATIVE;
         }

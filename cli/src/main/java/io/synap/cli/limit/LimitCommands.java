@@ -1,8 +1,8 @@
 package io.synap.cli.limit;
 
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
 
 /** The commands on rate limiters. Stateless. */
 public final class LimitCommands {
@@ -11,15 +11,15 @@ public final class LimitCommands {
     public static CommandGroup group() {
         CommandGroup limit = new CommandGroup("limit", "Limit how often something happens.");
         limit.command("take", "Ask whether something is allowed once more. Exit code 1 if it is not.")
-                .with(Parameter.text("KEY", "key", "The name of the limiter, such as login:ann."))
-                .with(Parameter.number("--rate N", "rate", "How many times in each period.")
+                .with(CliParameter.text("KEY", "key", "The name of the limiter, such as login:ann."))
+                .with(CliParameter.number("--rate N", "rate", "How many times in each period.")
                         .required())
-                .with(Parameter.time("--period TIME", "period_ms", "Such as 1m; default: 1s."))
-                .with(Parameter.number("--burst N", "burst", "How many times at once; default: as --rate."))
-                .with(Parameter.number("--quantity N", "quantity", "How many times it counts; default: 1."))
+                .with(CliParameter.time("--period TIME", "period_ms", "Such as 1m; default: 1s."))
+                .with(CliParameter.number("--burst N", "burst", "How many times at once; default: as --rate."))
+                .with(CliParameter.number("--quantity N", "quantity", "How many times it counts; default: 1."))
                 .calls(
                         "limit.take",
-                        Printer.result().okIf(taken -> taken.get("allowed").flag()));
+                        ResultPrinter.result().okIf(taken -> taken.get("allowed").flag()));
         return limit;
     }
 }

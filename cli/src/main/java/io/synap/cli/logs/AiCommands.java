@@ -1,13 +1,13 @@
 package io.synap.cli.logs;
 
-import static io.synap.cli.command.Printer.done;
-import static io.synap.cli.command.Printer.result;
+import static io.synap.cli.command.ResultPrinter.done;
+import static io.synap.cli.command.ResultPrinter.result;
 import static io.synap.cli.logs.LogCommands.PROJECT;
 
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.output.Columns;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +18,7 @@ final class AiCommands {
 
     static CommandGroup group() {
         CommandGroup ai = new CommandGroup("ai", "Choose and check the AI providers of projects.");
-        Columns available = new Columns().column("provider").column("type").column("model");
+        TableColumns available = new TableColumns().column("provider").column("type").column("model");
         ai.command("show", "Show the providers of a project, and those of the server.", PROJECT)
                 .calls("logs.get_ai", (run, shown) -> {
                     if (!run.output().isJson()) {
@@ -32,7 +32,7 @@ final class AiCommands {
                     return LogCommands.print(run, shown, List.of(Map.entry("available", available)));
                 });
         ai.command("use", "Choose the providers of a project, in the order in which they are asked.", PROJECT)
-                .with(Parameter.texts("PROVIDER[:MODEL]...", "providers", ""))
+                .with(CliParameter.texts("PROVIDER[:MODEL]...", "providers", ""))
                 .calls("logs.set_ai", done("OK"));
         ai.command("off", "Let a project use no provider.", PROJECT).calls("logs.set_ai", done("OK"));
         ai.command("default", "Let a project use the default providers of the server.", PROJECT)
@@ -40,10 +40,10 @@ final class AiCommands {
         ai.command("test", "Ask the providers of a project a question without logs.", PROJECT)
                 .runs(run -> result().print(
                                 run,
-                                Invocation.await(run.client()
-                                        .within(run.deadlineOr(Asking.DEADLINE))
+                                CliInvocation.await(run.client()
+                                        .within(run.deadlineOr(LogAssistantCommands.DEADLINE))
                                         .command("logs.test_ai", run.request().make()))));
-        Columns breakers = new Columns()
+        TableColumns breakers = new TableColumns()
                 .column("provider")
                 .column("state")
                 .column("failures")
@@ -53,7 +53,7 @@ final class AiCommands {
                         "logs.list_breakers",
                         (run, all) -> LogCommands.print(run, all, List.of(Map.entry("breakers", breakers))));
         ai.command("reset-breakers", "Close the circuit breakers.")
-                .with(Parameter.text("--provider NAME", "provider", "Only that of this provider."))
+                .with(CliParameter.text("--provider NAME", "provider", "Only that of this provider."))
                 .calls("logs.reset_breakers", done("OK"));
         ai.command("clear-cache", "Remove all cached answers.").calls("logs.clear_cache", result());
         return ai;

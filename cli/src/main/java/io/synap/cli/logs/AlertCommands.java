@@ -1,20 +1,20 @@
 package io.synap.cli.logs;
 
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
-import io.synap.cli.output.Columns;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
+import io.synap.cli.output.TableColumns;
 import java.util.List;
 
 /** The commands on the alerts of a project: rules, channels and silences. Stateless. */
 final class AlertCommands {
-    private static final Parameter<String> PROJECT = LogCommands.PROJECT;
-    private static final Parameter<String> ID = Parameter.text("ID", "id", "");
-    private static final Printer OK = Printer.done("OK");
-    private static final Printer COUNT =
-            Printer.done(done -> Long.toString(done.get("count").integer()));
+    private static final CliParameter<String> PROJECT = LogCommands.PROJECT;
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+    private static final ResultPrinter OK = ResultPrinter.done("OK");
+    private static final ResultPrinter COUNT =
+            ResultPrinter.done(done -> Long.toString(done.get("count").integer()));
 
-    private static final Parameter<String> KIND = Parameter.choice(
+    private static final CliParameter<String> KIND = CliParameter.choice(
             "--type TYPE",
             "type",
             "pattern, rate, absence, anomaly, query, requests or performance.",
@@ -26,42 +26,42 @@ final class AlertCommands {
             "requests",
             "performance");
 
-    private static final List<Parameter<?>> RULE = List.of(
-            Parameter.text("--name TEXT", "name", "Name for people."),
-            Parameter.text("--pattern ID", "pattern_id", "Only the records of this pattern."),
-            Parameter.text("--level LEVEL", "level", "Only records of at least this level."),
-            Parameter.pairs(
+    private static final List<CliParameter<?>> RULE = List.of(
+            CliParameter.text("--name TEXT", "name", "Name for people."),
+            CliParameter.text("--pattern ID", "pattern_id", "Only the records of this pattern."),
+            CliParameter.text("--level LEVEL", "level", "Only records of at least this level."),
+            CliParameter.pairs(
                     "--filter NAME=VALUE", "filters", "Filter on records, such as source=web; can be repeated."),
-            Parameter.texts("--group-by LABEL", "group_by", "One alert for each value; can be repeated."),
-            Parameter.time("--window TIME", "window_ms", "Time over which the condition looks back."),
-            Parameter.decimal("--threshold NUMBER", "threshold", "Number with which the value is compared."),
+            CliParameter.texts("--group-by LABEL", "group_by", "One alert for each value; can be repeated."),
+            CliParameter.time("--window TIME", "window_ms", "Time over which the condition looks back."),
+            CliParameter.decimal("--threshold NUMBER", "threshold", "Number with which the value is compared."),
             AnomalyCommands.SENSITIVITY,
-            Parameter.text("--query LOGQL", "query", "Metric query."),
-            Parameter.choice(
+            CliParameter.text("--query LOGQL", "query", "Metric query."),
+            CliParameter.choice(
                     "--operator WORD", "operator", "gt, gte, lt, lte, eq or ne.", "gt", "gte", "lt", "lte", "eq", "ne"),
-            Parameter.text(
+            CliParameter.text(
                     "--metric WORD",
                     "metric",
                     "Of requests: error_rate, p50, p95, p99 or count. Of the performance: all, cpu, event_loop, memory,"
                             + " data, disk, error_rate, regression or custom.NAME."),
-            Parameter.number("--min-count COUNT", "min_count", "Least number of requests in the window."),
-            Parameter.time("--delay TIME", "delay_ms", "How long a query waits for late lines."),
-            Parameter.time("--interval TIME", "interval_ms", "Time between evaluations."),
-            Parameter.time("--for TIME", "for_ms", "How long the condition must hold."),
-            Parameter.time("--cooldown TIME", "cooldown_ms", "Least time between notifications of a group."),
-            Parameter.choice(
+            CliParameter.number("--min-count COUNT", "min_count", "Least number of requests in the window."),
+            CliParameter.time("--delay TIME", "delay_ms", "How long a query waits for late lines."),
+            CliParameter.time("--interval TIME", "interval_ms", "Time between evaluations."),
+            CliParameter.time("--for TIME", "for_ms", "How long the condition must hold."),
+            CliParameter.time("--cooldown TIME", "cooldown_ms", "Least time between notifications of a group."),
+            CliParameter.choice(
                     "--severity WORD", "severity", "info, warning or critical.", "info", "warning", "critical"),
-            Parameter.pairs("--label NAME=VALUE", "labels", "Label for receivers and silences; can be repeated."),
-            Parameter.texts("--channel ID", "channels", "Channel to notify; can be repeated."),
-            Parameter.bool("--enabled BOOLEAN", "enabled", "Whether it is evaluated."));
+            CliParameter.pairs("--label NAME=VALUE", "labels", "Label for receivers and silences; can be repeated."),
+            CliParameter.texts("--channel ID", "channels", "Channel to notify; can be repeated."),
+            CliParameter.bool("--enabled BOOLEAN", "enabled", "Whether it is evaluated."));
 
-    private static final List<Parameter<?>> CHANNEL = List.of(
-            Parameter.text("--room ROOM", "room", "Room that gets the events."),
-            Parameter.text("--url URL", "url", "Address of the webhook."),
-            Parameter.text("--secret SECRET", "secret", "Signs the webhook; by default the server makes one."),
-            Parameter.texts("--to ADDRESS", "to", "Recipient of the e-mail; can be repeated."),
-            Parameter.number("--attempts COUNT", "attempts_max", "Attempts until a notification is a dead letter."),
-            Parameter.time("--backoff TIME", "backoff_ms", "Pause after the first failed attempt."));
+    private static final List<CliParameter<?>> CHANNEL = List.of(
+            CliParameter.text("--room ROOM", "room", "Room that gets the events."),
+            CliParameter.text("--url URL", "url", "Address of the webhook."),
+            CliParameter.text("--secret SECRET", "secret", "Signs the webhook; by default the server makes one."),
+            CliParameter.texts("--to ADDRESS", "to", "Recipient of the e-mail; can be repeated."),
+            CliParameter.number("--attempts COUNT", "attempts_max", "Attempts until a notification is a dead letter."),
+            CliParameter.time("--backoff TIME", "backoff_ms", "Pause after the first failed attempt."));
 
     private AlertCommands() {}
 
@@ -73,7 +73,7 @@ final class AlertCommands {
         alerts.command("list", "List the alerts that are pending or firing.", PROJECT, LogCommands.SEARCH)
                 .lists(
                         "logs.list_alerts",
-                        new Columns()
+                        new TableColumns()
                                 .column("rule")
                                 .column("status")
                                 .instant("started", "started_ms")
@@ -82,7 +82,7 @@ final class AlertCommands {
         alerts.command("history", "List when alerts have fired and were resolved.", PROJECT, LogCommands.SEARCH)
                 .lists(
                         "logs.alert_history",
-                        new Columns()
+                        new TableColumns()
                                 .instant("time", "time_ms")
                                 .column("rule")
                                 .column("status")
@@ -97,7 +97,7 @@ final class AlertCommands {
         rules.command("list", "List the rules of a project.", PROJECT, LogCommands.SEARCH)
                 .lists(
                         "logs.list_alert_rules",
-                        new Columns()
+                        new TableColumns()
                                 .column("id")
                                 .column("type")
                                 .column("state")
@@ -107,16 +107,16 @@ final class AlertCommands {
                 .with(RULE)
                 .calls("logs.create_alert_rule", OK);
         rules.command("show", "Show a rule with its state.", PROJECT, ID)
-                .calls("logs.get_alert_rule", Printer.result());
+                .calls("logs.get_alert_rule", ResultPrinter.result());
         rules.command("change", "Change, enable or disable a rule.", PROJECT, ID)
                 .with(RULE)
                 .calls("logs.update_alert_rule", OK);
         rules.command("delete", "Delete a rule, and resolve its alerts.", PROJECT, ID)
                 .calls("logs.delete_alert_rule", OK);
         rules.command("try", "Show what a rule would send, without storing or sending anything.", PROJECT, KIND)
-                .with(Parameter.text("--rule ID", "id", "Start from this stored rule."))
+                .with(CliParameter.text("--rule ID", "id", "Start from this stored rule."))
                 .with(RULE)
-                .calls("logs.try_alert_rule", Printer.result());
+                .calls("logs.try_alert_rule", ResultPrinter.result());
         return rules;
     }
 
@@ -125,38 +125,38 @@ final class AlertCommands {
         channels.command("list", "List the channels of a project.", PROJECT, LogCommands.SEARCH)
                 .lists(
                         "logs.list_channels",
-                        new Columns()
+                        new TableColumns()
                                 .column("id")
                                 .column("type")
                                 .column("waiting")
                                 .column("dead_letters")
                                 .column("last_error"));
         channels.command("create", "Create a channel. The secret of a webhook is shown only here.", PROJECT, ID)
-                .with(Parameter.choice("--type TYPE", "type", "room, webhook or email.", "room", "webhook", "email")
+                .with(CliParameter.choice("--type TYPE", "type", "room, webhook or email.", "room", "webhook", "email")
                         .required())
                 .with(CHANNEL)
                 .calls(
                         "logs.create_channel",
-                        Printer.done(made -> made.get("secret").textIfAny().orElse("OK")));
+                        ResultPrinter.done(made -> made.get("secret").textIfAny().orElse("OK")));
         channels.command("show", "Show a channel with the state of its queue.", PROJECT, ID)
-                .calls("logs.get_channel", Printer.result());
+                .calls("logs.get_channel", ResultPrinter.result());
         channels.command("change", "Change a channel.", PROJECT, ID)
                 .with(CHANNEL)
                 .calls("logs.update_channel", OK);
         channels.command("delete", "Delete a channel with its queue.", PROJECT, ID)
                 .calls("logs.delete_channel", OK);
         channels.command("test", "Send a notification to a channel.", PROJECT, ID)
-                .calls("logs.test_channel", Printer.result());
+                .calls("logs.test_channel", ResultPrinter.result());
         channels.command("dead", "List what a channel has not delivered.", PROJECT, ID)
                 .lists(
                         "logs.list_dead_notifications",
-                        new Columns()
+                        new TableColumns()
                                 .column("message_id")
                                 .instant("died", "died_ms")
                                 .column("reason")
                                 .column("error"));
         channels.command("redrive", "Send the dead letters of a channel again.", PROJECT, ID)
-                .with(Parameter.texts("--message ID", "message_ids", "Only this one; can be repeated."))
+                .with(CliParameter.texts("--message ID", "message_ids", "Only this one; can be repeated."))
                 .calls("logs.redrive_notifications", COUNT);
         channels.command("purge", "Delete the dead letters of a channel.", PROJECT, ID)
                 .calls("logs.purge_dead_notifications", COUNT);
@@ -168,7 +168,7 @@ final class AlertCommands {
         silences.command("list", "List the silences of a project.", PROJECT, LogCommands.SEARCH)
                 .lists(
                         "logs.list_silences",
-                        new Columns()
+                        new TableColumns()
                                 .column("id")
                                 .column("state")
                                 .instant("ends", "ends_ms")
@@ -176,15 +176,15 @@ final class AlertCommands {
                                 .column("comment"));
         silences.command("create", "Create a silence, and print its id.", PROJECT)
                 .with(
-                        Parameter.pairs(
+                        CliParameter.pairs(
                                 "--match LABEL=VALUE", "matchers", "Only alerts with this label, such as rule=errors."),
-                        Parameter.time("--for TIME", "duration_ms", "How long it lasts.")
+                        CliParameter.time("--for TIME", "duration_ms", "How long it lasts.")
                                 .required(),
-                        Parameter.instant("--from TIME", "starts_ms", "When it starts."),
-                        Parameter.text("--comment TEXT", "comment", "Why it exists."))
+                        CliParameter.instant("--from TIME", "starts_ms", "When it starts."),
+                        CliParameter.text("--comment TEXT", "comment", "Why it exists."))
                 .calls(
                         "logs.create_silence",
-                        Printer.done(made -> made.get("id").text()));
+                        ResultPrinter.done(made -> made.get("id").text()));
         silences.command("delete", "Delete a silence.", PROJECT, ID).calls("logs.delete_silence", OK);
         return silences;
     }

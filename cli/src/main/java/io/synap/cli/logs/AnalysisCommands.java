@@ -5,13 +5,13 @@ import static io.synap.cli.logs.LogCommands.PROJECT;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.FollowOptions;
-import io.synap.cli.command.Follower;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
-import io.synap.cli.output.Columns;
-import io.synap.cli.output.EventText;
-import io.synap.cli.output.Output;
+import io.synap.cli.command.SubscriptionReader;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
+import io.synap.cli.output.TableColumns;
+import io.synap.cli.output.EventLineBuilder;
+import io.synap.cli.output.CliOutput;
 import io.synap.client.wire.Value;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -22,18 +22,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The commands on analyses and bottlenecks. Stateless. */
 final class AnalysisCommands {
-    private static final Parameter<String> ID = Parameter.text("ID", "id", "");
-    private static final Parameter<Boolean> HARD = Parameter.flag("--hard", "hard", "Remove it with its result.");
-    private static final List<Parameter<?>> FILTERS = List.of(
-            Parameter.text("--from TIME", "from", "Only records from this time on, such as 2026-01-31T12:00:00Z."),
-            Parameter.text("--to TIME", "to", "Only records before this time."),
-            Parameter.text("--source ID", "source", "Only records of this source."),
-            Reading.level("level__gte"),
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+    private static final CliParameter<Boolean> HARD = CliParameter.flag("--hard", "hard", "Remove it with its result.");
+    private static final List<CliParameter<?>> FILTERS = List.of(
+            CliParameter.text("--from TIME", "from", "Only records from this time on, such as 2026-01-31T12:00:00Z."),
+            CliParameter.text("--to TIME", "to", "Only records before this time."),
+            CliParameter.text("--source ID", "source", "Only records of this source."),
+            LogReadCommands.level("level__gte"),
             LogCommands.SEARCH);
 
-    private static final Map.Entry<String, Columns> BOTTLENECKS = Map.entry(
+    private static final Map.Entry<String, TableColumns> BOTTLENECKS = Map.entry(
             "bottlenecks",
-            new Columns()
+            new TableColumns()
                     .column("count")
                     .column("total_ms")
                     .column("p50_ms")
@@ -52,15 +52,15 @@ final class AnalysisCommands {
         CommandGroup analyses = new CommandGroup("analyses", "Analyse a file, a range or a room, and keep the result.");
         analyses.command("start", "Start an analysis.", PROJECT)
                 .with(
-                        Parameter.text("--file ID", "file", "Analyse this uploaded file."),
-                        Parameter.text("--room ROOM", "room", "Analyse the events of this room."),
-                        Parameter.text("--name TEXT", "name", "Name for people."),
-                        Parameter.flag("--wait", "wait", "Wait up to 20 seconds for its end."),
-                        Parameter.flag("--refresh", "refresh", "Also if the same result is stored."))
+                        CliParameter.text("--file ID", "file", "Analyse this uploaded file."),
+                        CliParameter.text("--room ROOM", "room", "Analyse the events of this room."),
+                        CliParameter.text("--name TEXT", "name", "Name for people."),
+                        CliParameter.flag("--wait", "wait", "Wait up to 20 seconds for its end."),
+                        CliParameter.flag("--refresh", "refresh", "Also if the same result is stored."))
                 .with(FILTERS)
                 .calls(
                         "logs.start_analysis",
-                        Printer.done(started -> started.get("status").text() + ", id "
+                        ResultPrinter.done(started -> started.get("status").text() + ", id "
                                 + started.get("id").text()));
         analyses.command(
                         "list",
@@ -70,7 +70,7 @@ final class AnalysisCommands {
                         LogCommands.DELETED)
                 .lists(
                         "logs.list_analyses",
-                        new Columns()
+                        new TableColumns()
                                 .column("id")
                                 .column("name")
                                 .column("kind")
@@ -81,26 +81,26 @@ final class AnalysisCommands {
         analyses.command("show", "Show an analysis with its result.", PROJECT, ID)
                 .calls("logs.get_analysis", AnalysisCommands::print);
         analyses.command("metrics", "Show the counts, the times and the quality of an analysis.", ID)
-                .calls("logs.analysis_metrics", Printer.result());
+                .calls("logs.analysis_metrics", ResultPrinter.result());
         analyses.command("compare", "Show what has changed since an earlier analysis.", PROJECT, ID)
-                .with(Parameter.text("--earlier ID", "earlier", "Default: the one before it."))
+                .with(CliParameter.text("--earlier ID", "earlier", "Default: the one before it."))
                 .calls("logs.compare_analyses", AnalysisCommands::printComparison);
         analyses.command(
                         "watch",
                         "Print the progress of an analysis until it ends.",
-                        Parameter.text("ID", "analysis_id", ""))
+                        CliParameter.text("ID", "analysis_id", ""))
                 .runs(AnalysisCommands::watch);
         analyses.command("delete", "Cancel an analysis, or hide one that has ended.", PROJECT, ID, HARD)
                 .calls(
                         "logs.delete_analysis",
-                        Printer.done(done -> done.get("deleted").flag() ? "OK" : "cancelled"));
+                        ResultPrinter.done(done -> done.get("deleted").flag() ? "OK" : "cancelled"));
         logs.add(analyses);
     }
 
-    private static int watch(Invocation run) {
-        Output output = run.output();
+    private static int watch(CliInvocation run) {
+        CliOutput output = run.output();
         AtomicBoolean hasFailed = new AtomicBoolean();
-        int code = Follower.run(
+        int code = SubscriptionReader.run(
                 run.client().events("logs.subscribe_analyses", run.request().make()), 1, Optional.empty(), event -> {
                     if (event.get("status").isNull()) {
                         return false;
@@ -111,7 +111,7 @@ final class AnalysisCommands {
                             : event.get("progress").integer() + " %";
                     output.described(
                             FollowOptions.valueOf(event),
-                            new EventText(output.style())
+                            new EventLineBuilder(output.style())
                                     .kind(event.get("status").text())
                                     .word(detail)
                                     .toString());
@@ -121,16 +121,16 @@ final class AnalysisCommands {
         return hasFailed.get() ? ExitCodes.NEGATIVE : code;
     }
 
-    private static int print(Invocation run, Value analysis) {
+    private static int print(CliInvocation run, Value analysis) {
         Value result = analysis.get("result");
         if (result.isNull() || run.output().isJson()) {
-            return Printer.result().print(run, analysis);
+            return ResultPrinter.result().print(run, analysis);
         }
         Map<String, Value> fields = new LinkedHashMap<>(analysis.members());
         fields.putAll(result.members());
         fields.remove("result");
         fields.values().removeIf(Value::isNull);
-        Columns patterns = new Columns()
+        TableColumns patterns = new TableColumns()
                 .column("count")
                 .column("level")
                 .column("category")
@@ -140,15 +140,15 @@ final class AnalysisCommands {
                 run, new Value.Structure(fields), List.of(Map.entry("patterns", patterns), BOTTLENECKS));
     }
 
-    private static int printComparison(Invocation run, Value comparison) {
-        List<Map.Entry<String, Columns>> tables = new ArrayList<>();
+    private static int printComparison(CliInvocation run, Value comparison) {
+        List<Map.Entry<String, TableColumns>> tables = new ArrayList<>();
         for (String change : List.of("appeared", "vanished", "changed")) {
             tables.add(Map.entry(
-                    change, new Columns().column("before").column("after").column(change, "template")));
+                    change, new TableColumns().column("before").column("after").column(change, "template")));
         }
         tables.add(Map.entry(
                 "durations",
-                new Columns().column("factor").column("duration", "name").column("template")));
+                new TableColumns().column("factor").column("duration", "name").column("template")));
         return LogCommands.print(run, comparison, tables);
     }
 }

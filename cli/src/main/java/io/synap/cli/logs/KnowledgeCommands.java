@@ -9,13 +9,13 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.Confirmation;
+import io.synap.cli.command.ConfirmationPrompt;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.RequestBuilder;
-import io.synap.cli.output.Columns;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -28,22 +28,22 @@ import java.util.stream.Collectors;
 
 /** The commands on the knowledge base. Stateless. */
 final class KnowledgeCommands {
-    private static final Parameter<String> ID = Parameter.text("ID", "id", "");
-    private static final Parameter<String> TAG = Parameter.text("--tag TAG", "tag", "Only those with this tag.");
-    private static final Parameter<Long> VERSION = Parameter.number("--at-version N", "version", "A former version.");
-    private static final Parameter<Long> EXPECTED =
-            Parameter.number("--if-version N", "expected_version", "Refuse it if the entry has another version.");
-    private static final Parameter<String> ENTRIES =
-            Parameter.content("ENTRIES", "", "What export has printed; @FILE, or - for standard input.");
-    private static final List<Parameter<?>> CONTENT = List.of(
-            Parameter.texts("--pattern ID", "pattern_ids", "A pattern that it is about; can be repeated."),
-            Parameter.text("--template TEXT", "template", "The message, with <*> for its variables."),
-            Parameter.content("--example TEXT", "example", "A message that it is about."),
-            Parameter.content("--cause TEXT", "cause", "Why it happens; also @FILE."),
-            Parameter.content("--solution TEXT", "solution", "What to do; also @FILE."),
-            Parameter.texts("--tag TAG", "tags", "Can be repeated."),
-            Parameter.texts("--link URL", "links", "An http or https address; can be repeated."),
-            Parameter.choice(
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+    private static final CliParameter<String> TAG = CliParameter.text("--tag TAG", "tag", "Only those with this tag.");
+    private static final CliParameter<Long> VERSION = CliParameter.number("--at-version N", "version", "A former version.");
+    private static final CliParameter<Long> EXPECTED =
+            CliParameter.number("--if-version N", "expected_version", "Refuse it if the entry has another version.");
+    private static final CliParameter<String> ENTRIES =
+            CliParameter.content("ENTRIES", "", "What export has printed; @FILE, or - for standard input.");
+    private static final List<CliParameter<?>> CONTENT = List.of(
+            CliParameter.texts("--pattern ID", "pattern_ids", "A pattern that it is about; can be repeated."),
+            CliParameter.text("--template TEXT", "template", "The message, with <*> for its variables."),
+            CliParameter.content("--example TEXT", "example", "A message that it is about."),
+            CliParameter.content("--cause TEXT", "cause", "Why it happens; also @FILE."),
+            CliParameter.content("--solution TEXT", "solution", "What to do; also @FILE."),
+            CliParameter.texts("--tag TAG", "tags", "Can be repeated."),
+            CliParameter.texts("--link URL", "links", "An http or https address; can be repeated."),
+            CliParameter.choice(
                     "--visibility WHO", "visibility", "private, or public for all projects.", "private", "public"));
 
     /** Of one request of an import. */
@@ -58,16 +58,16 @@ final class KnowledgeCommands {
         knowledge
                 .command("suggest", "Find the entries that fit a pattern or a message.", PROJECT)
                 .with(
-                        Parameter.text("--pattern ID", "pattern_id", "The id of a pattern."),
-                        Parameter.content("--text TEXT", "text", "A message or a question; also @FILE, or -."),
-                        Parameter.number("-n, --limit N", "limit", "At most so many; default: 5."))
+                        CliParameter.text("--pattern ID", "pattern_id", "The id of a pattern."),
+                        CliParameter.content("--text TEXT", "text", "A message or a question; also @FILE, or -."),
+                        CliParameter.number("-n, --limit N", "limit", "At most so many; default: 5."))
                 .calls("logs.knowledge.suggest", KnowledgeCommands::printSuggestions);
         knowledge
                 .command(
                         "list", "List the entries of a project.", PROJECT, LogCommands.SEARCH, TAG, LogCommands.DELETED)
                 .lists(
                         "logs.knowledge.list",
-                        new Columns()
+                        new TableColumns()
                                 .column("id")
                                 .column("version")
                                 .column("visibility")
@@ -77,13 +77,13 @@ final class KnowledgeCommands {
                 .command("public", "List the public entries of all projects.", LogCommands.SEARCH, TAG)
                 .lists(
                         "logs.knowledge.list_public",
-                        new Columns().column("id").column("tags").column("title"));
-        knowledge.command("show", "Show an entry.", PROJECT, ID, VERSION).calls("logs.knowledge.get", Printer.result());
+                        new TableColumns().column("id").column("tags").column("title"));
+        knowledge.command("show", "Show an entry.", PROJECT, ID, VERSION).calls("logs.knowledge.get", ResultPrinter.result());
         knowledge
                 .command("versions", "List the versions of an entry.", PROJECT, ID)
                 .lists(
                         "logs.knowledge.versions",
-                        new Columns()
+                        new TableColumns()
                                 .column("version")
                                 .instant("updated", "updated_ms")
                                 .column("by", "updated_by")
@@ -94,16 +94,16 @@ final class KnowledgeCommands {
     }
 
     private static void addChanges(CommandGroup knowledge) {
-        Printer version = Printer.done(entry ->
+        ResultPrinter version = ResultPrinter.done(entry ->
                 entry.get("id").text() + ", version " + entry.get("version").integer());
         knowledge
-                .command("add", "Add an entry.", PROJECT, Parameter.text("TITLE", "title", ""))
-                .with(Parameter.text("--id ID", "id", "Default: a random one."))
+                .command("add", "Add an entry.", PROJECT, CliParameter.text("TITLE", "title", ""))
+                .with(CliParameter.text("--id ID", "id", "Default: a random one."))
                 .with(CONTENT)
                 .calls("logs.knowledge.create", version);
         knowledge
                 .command(
-                        "change", "Change an entry.", PROJECT, ID, Parameter.text("--title TEXT", "title", "One line."))
+                        "change", "Change an entry.", PROJECT, ID, CliParameter.text("--title TEXT", "title", "One line."))
                 .with(CONTENT)
                 .with(EXPECTED)
                 .calls("logs.knowledge.update", version);
@@ -115,26 +115,26 @@ final class KnowledgeCommands {
                         ID,
                         LogCommands.HARD,
                         EXPECTED,
-                        Confirmation.YES)
+                        ConfirmationPrompt.YES)
                 .runs(run -> LogCommands.delete(run, "logs.knowledge.delete", "the entry with all its versions"));
         knowledge
                 .command("restore", "Restore a deleted entry, or a former version.", PROJECT, ID, VERSION, EXPECTED)
                 .calls("logs.knowledge.restore", version);
         knowledge
                 .command("vote", "Say whether an entry has helped.", PROJECT, ID)
-                .with(Parameter.bool("HELPFUL", "helpful", "true or false."))
-                .calls("logs.knowledge.vote", Printer.done("OK"));
+                .with(CliParameter.bool("HELPFUL", "helpful", "true or false."))
+                .calls("logs.knowledge.vote", ResultPrinter.done("OK"));
         knowledge
                 .command("undo-vote", "Remove your vote.", PROJECT, ID)
-                .calls("logs.knowledge.undo_vote", Printer.done("OK"));
+                .calls("logs.knowledge.undo_vote", ResultPrinter.done("OK"));
         knowledge
                 .command("import", "Add or replace entries by their ids.", PROJECT, ENTRIES)
                 .runs(KnowledgeCommands::load);
     }
 
-    private static int printSuggestions(Invocation run, Value result) {
+    private static int printSuggestions(CliInvocation run, Value result) {
         if (run.output().isJson()) {
-            return Printer.result().print(run, result);
+            return ResultPrinter.result().print(run, result);
         }
         List<Value> rows = new ArrayList<>();
         for (Value each : result.get("suggestions").elements()) {
@@ -145,7 +145,7 @@ final class KnowledgeCommands {
             row.put("reasons", new Value.Text(kinds));
             rows.add(new Value.Structure(row));
         }
-        new Columns()
+        new TableColumns()
                 .column("id")
                 .column("score")
                 .column("reasons")
@@ -155,7 +155,7 @@ final class KnowledgeCommands {
     }
 
     /** Joins the pages, with a line for each field, so that Git shows small differences. */
-    private static int export(Invocation run) {
+    private static int export(CliInvocation run) {
         ObjectNode file = new ObjectMapper().createObjectNode();
         ArrayNode entries = file.putArray("entries");
         for (Optional<String> after = Optional.of(""); after.isPresent(); ) {
@@ -172,10 +172,10 @@ final class KnowledgeCommands {
             }
             after = page.get("next").textIfAny();
         }
-        return Printer.raw(run, (file.toPrettyString() + "\n").getBytes(StandardCharsets.UTF_8));
+        return ResultPrinter.raw(run, (file.toPrettyString() + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
-    private static int load(Invocation run) throws IOException {
+    private static int load(CliInvocation run) throws IOException {
         JsonNode entries;
         try {
             // Else two joined files, or a name that a merge has doubled, would lose entries unnoticed.
@@ -208,6 +208,6 @@ final class KnowledgeCommands {
                     .forEach((name, count) ->
                             sums.merge(name, count, (a, b) -> new Value.Whole(a.integer() + b.integer())));
         } while (next < entries.size());
-        return Printer.result().print(run, new Value.Structure(sums));
+        return ResultPrinter.result().print(run, new Value.Structure(sums));
     }
 }

@@ -1,15 +1,15 @@
 package io.synap.cli.logs;
 
-import static io.synap.cli.command.Printer.done;
-import static io.synap.cli.command.Printer.result;
+import static io.synap.cli.command.ResultPrinter.done;
+import static io.synap.cli.command.ResultPrinter.result;
 
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.Confirmation;
+import io.synap.cli.command.ConfirmationPrompt;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.output.Columns;
-import io.synap.cli.output.Output;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.output.TableColumns;
+import io.synap.cli.output.CliOutput;
 import io.synap.client.wire.Value;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,20 +17,20 @@ import java.util.Map;
 
 /** The commands on projects and their files, and the group of all commands on logs. Stateless. */
 public final class LogCommands {
-    static final Parameter<String> PROJECT = Parameter.text("PROJECT", "project", "");
-    static final Parameter<String> SEARCH =
-            Parameter.text("--search WORDS", "search", "Only those with all these words.");
-    static final Parameter<Boolean> DELETED =
-            Parameter.flag("--deleted", "deleted", "List those that were deleted softly.");
+    static final CliParameter<String> PROJECT = CliParameter.text("PROJECT", "project", "");
+    static final CliParameter<String> SEARCH =
+            CliParameter.text("--search WORDS", "search", "Only those with all these words.");
+    static final CliParameter<Boolean> DELETED =
+            CliParameter.flag("--deleted", "deleted", "List those that were deleted softly.");
 
-    static final Parameter<Boolean> HARD =
-            Parameter.flag("--hard", "hard", "Remove it for ever, with all that belongs to it.");
-    private static final List<Parameter<?>> SETTINGS = List.of(
-            Parameter.text("--name TEXT", "name", "Name for people."),
-            Parameter.text("--description TEXT", "description", "What it is about."),
-            Parameter.text("--time-zone ZONE", "time_zone", "Zone of times that have none, such as Europe/Berlin."),
-            Parameter.time("--keep-for TIME", "retention_ms", "How long records are kept; 0s for no limit."),
-            Parameter.size(
+    static final CliParameter<Boolean> HARD =
+            CliParameter.flag("--hard", "hard", "Remove it for ever, with all that belongs to it.");
+    private static final List<CliParameter<?>> SETTINGS = List.of(
+            CliParameter.text("--name TEXT", "name", "Name for people."),
+            CliParameter.text("--description TEXT", "description", "What it is about."),
+            CliParameter.text("--time-zone ZONE", "time_zone", "Zone of times that have none, such as Europe/Berlin."),
+            CliParameter.time("--keep-for TIME", "retention_ms", "How long records are kept; 0s for no limit."),
+            CliParameter.size(
                     "--keep-bytes SIZE",
                     "retention_bytes",
                     "Compressed size of the records that are kept; 0 for no limit."));
@@ -39,19 +39,19 @@ public final class LogCommands {
 
     public static CommandGroup group() {
         CommandGroup logs = new CommandGroup("logs", "Analyse logs.").add(projects());
-        Sending.addTo(logs);
-        Reading.addTo(logs);
-        Asking.addTo(logs);
+        LogSendCommands.addTo(logs);
+        LogReadCommands.addTo(logs);
+        LogAssistantCommands.addTo(logs);
         AnalysisCommands.addTo(logs);
-        logs.add(ClassCommands.group()).add(KnowledgeCommands.group());
+        logs.add(LogClassificationCommands.group()).add(KnowledgeCommands.group());
         TicketCommands.addTo(logs);
         AnomalyCommands.addTo(logs);
-        Searching.addTo(logs);
-        Exporting.addTo(logs);
+        LogSearchCommands.addTo(logs);
+        LogExportCommand.addTo(logs);
         logs.add(AlertCommands.group()).add(AiCommands.group());
         logs.add(ShareCommands.group());
         logs.add(PatternCommands.group()).add(SourceCommands.group()).add(files());
-        Columns counts = new Columns()
+        TableColumns counts = new TableColumns()
                 .column("source")
                 .column("lines")
                 .column("bytes")
@@ -68,12 +68,12 @@ public final class LogCommands {
         projects.command("list", "List the projects.", SEARCH, DELETED)
                 .lists(
                         "logs.list_projects",
-                        new Columns()
+                        new TableColumns()
                                 .column("id")
                                 .column("name")
                                 .instant("created", "created_ms")
                                 .column("description"));
-        projects.command("create", "Create a project.", Parameter.text("PROJECT", "id", ""))
+        projects.command("create", "Create a project.", CliParameter.text("PROJECT", "id", ""))
                 .with(SETTINGS)
                 .calls("logs.create_project", done("OK"));
         projects.command("show", "Show the settings of a project.", PROJECT).calls("logs.get_project", result());
@@ -81,7 +81,7 @@ public final class LogCommands {
                 .with(SETTINGS)
                 .calls("logs.update_project", done("OK"));
         projects.command(
-                        "delete", "Hide a project until it is restored, or remove it.", PROJECT, HARD, Confirmation.YES)
+                        "delete", "Hide a project until it is restored, or remove it.", PROJECT, HARD, ConfirmationPrompt.YES)
                 .runs(run -> delete(run, "logs.delete_project", "the project with all its records"));
         projects.command("restore", "Restore a project that was deleted softly.", PROJECT)
                 .calls("logs.restore_project", done("OK"));
@@ -89,12 +89,12 @@ public final class LogCommands {
     }
 
     private static CommandGroup files() {
-        Parameter<String> id = Parameter.text("ID", "id", "");
+        CliParameter<String> id = CliParameter.text("ID", "id", "");
         CommandGroup files = new CommandGroup("files", "Manage the files that were uploaded.");
         files.command("list", "List the files of a project, the newest first.", PROJECT, SEARCH, DELETED)
                 .lists(
                         "logs.list_files",
-                        new Columns()
+                        new TableColumns()
                                 .column("id")
                                 .column("name")
                                 .column("status")
@@ -103,28 +103,28 @@ public final class LogCommands {
                                 .instant("created", "created_ms"));
         files.command("show", "Show a file with the progress of its upload.", PROJECT, id)
                 .calls("logs.get_file", result());
-        files.command("delete", "Hide a file and its records, or remove them.", PROJECT, id, HARD, Confirmation.YES)
+        files.command("delete", "Hide a file and its records, or remove them.", PROJECT, id, HARD, ConfirmationPrompt.YES)
                 .runs(run -> delete(run, "logs.delete_file", "the file with all its records"));
         return files;
     }
 
-    static int delete(Invocation run, String command, String what) {
-        if (run.has(HARD) && !Confirmation.isConfirmed(run, "Remove " + what + "?")) {
+    static int delete(CliInvocation run, String command, String what) {
+        if (run.has(HARD) && !ConfirmationPrompt.isConfirmed(run, "Remove " + what + "?")) {
             return ExitCodes.NEGATIVE;
         }
         return done("OK").print(run, run.call(command));
     }
 
     /** Prints the fields of a result, and below them a table for each of these lists that is not empty. */
-    static int print(Invocation run, Value result, List<Map.Entry<String, Columns>> tables) {
-        Output output = run.output();
+    static int print(CliInvocation run, Value result, List<Map.Entry<String, TableColumns>> tables) {
+        CliOutput output = run.output();
         if (output.isJson()) {
             return result().print(run, result);
         }
         Map<String, Value> fields = new LinkedHashMap<>(result.members());
         fields.values().removeIf(Value.Sequence.class::isInstance);
         output.result(new Value.Structure(fields));
-        for (Map.Entry<String, Columns> table : tables) {
+        for (Map.Entry<String, TableColumns> table : tables) {
             List<Value> rows = result.get(table.getKey()).elements();
             if (!rows.isEmpty()) {
                 output.result(new Value.Text(""));

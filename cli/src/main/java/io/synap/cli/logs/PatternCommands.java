@@ -3,10 +3,10 @@ package io.synap.cli.logs;
 import static io.synap.cli.logs.LogCommands.PROJECT;
 
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
-import io.synap.cli.output.Columns;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.List;
 import java.util.Map;
@@ -14,12 +14,12 @@ import java.util.stream.Collectors;
 
 /** The commands on the patterns of a project. Stateless. */
 final class PatternCommands {
-    private static final Parameter<String> ID = Parameter.text("ID", "id", "");
-    private static final Parameter<Boolean> UNDO = Parameter.flag("--undo", "", "Do the opposite.");
-    private static final Parameter<Long> VARIABLE = Parameter.number(
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+    private static final CliParameter<Boolean> UNDO = CliParameter.flag("--undo", "", "Do the opposite.");
+    private static final CliParameter<Long> VARIABLE = CliParameter.number(
             "--variable N", "variable", "The variable, counted from 1. Without it, a merge is undone.");
-    private static final Printer EDITED =
-            Printer.done(result -> result.get("applied").flag() ? "OK" : "accepted; a worker has not finished it yet");
+    private static final ResultPrinter EDITED =
+            ResultPrinter.done(result -> result.get("applied").flag() ? "OK" : "accepted; a worker has not finished it yet");
 
     private PatternCommands() {}
 
@@ -27,13 +27,13 @@ final class PatternCommands {
         CommandGroup patterns = new CommandGroup("patterns", "Show and correct the patterns of a project.");
         patterns.command("list", "List the patterns, the most frequent first.", PROJECT, LogCommands.SEARCH)
                 .with(
-                        Reading.level("severity__gte"),
-                        Parameter.flag("--ignored", "ignored", "List the ignored patterns."),
-                        Parameter.text("--order-by FIELD", "order_by", "Such as last_seen_ms; default: count."),
-                        Parameter.choice("--order ORDER", "order", "asc or desc.", "asc", "desc"))
+                        LogReadCommands.level("severity__gte"),
+                        CliParameter.flag("--ignored", "ignored", "List the ignored patterns."),
+                        CliParameter.text("--order-by FIELD", "order_by", "Such as last_seen_ms; default: count."),
+                        CliParameter.choice("--order ORDER", "order", "asc or desc.", "asc", "desc"))
                 .lists(
                         "logs.list_patterns",
-                        new Columns()
+                        new TableColumns()
                                 .column("id")
                                 .column("count")
                                 .column("severity")
@@ -47,7 +47,7 @@ final class PatternCommands {
                         "Name a pattern; an empty name removes it.",
                         PROJECT,
                         ID,
-                        Parameter.text("NAME", "name", ""))
+                        CliParameter.text("NAME", "name", ""))
                 .calls("logs.update_pattern", EDITED);
         patterns.command("ignore", "Hide a pattern from lists.", PROJECT, ID, UNDO)
                 .runs(run -> EDITED.print(
@@ -59,7 +59,7 @@ final class PatternCommands {
                         "merge",
                         "Make one pattern of several, with the id of the first.",
                         PROJECT,
-                        Parameter.texts("ID...", "ids", ""))
+                        CliParameter.texts("ID...", "ids", ""))
                 .calls("logs.merge_patterns", EDITED);
         patterns.command("split", "Give the values of a variable patterns of their own.", PROJECT, ID, VARIABLE, UNDO)
                 .runs(run -> {
@@ -79,8 +79,8 @@ final class PatternCommands {
                         "find",
                         "Find the patterns that answer a question.",
                         PROJECT,
-                        Parameter.text("QUESTION", "question", ""),
-                        Parameter.number("--limit N", "limit", "The most patterns; default: 10."))
+                        CliParameter.text("QUESTION", "question", ""),
+                        CliParameter.number("--limit N", "limit", "The most patterns; default: 10."))
                 .calls(
                         "logs.find_patterns",
                         (run, found) -> LogCommands.print(
@@ -88,7 +88,7 @@ final class PatternCommands {
                                 found,
                                 List.of(Map.entry(
                                         "matches",
-                                        new Columns()
+                                        new TableColumns()
                                                 .column("id")
                                                 .column("score")
                                                 .column("count")
@@ -96,28 +96,28 @@ final class PatternCommands {
                                                 .column("template")))));
     }
 
-    private static int print(Invocation run, Value pattern) {
+    private static int print(CliInvocation run, Value pattern) {
         return LogCommands.print(
                 run,
                 pattern,
                 List.of(
-                        ClassCommands.EVIDENCE,
+                        LogClassificationCommands.EVIDENCE,
                         Map.entry(
                                 "variables",
-                                new Columns()
+                                new TableColumns()
                                         .column("variable", "index")
                                         .column("count")
                                         .column("distinct")
                                         .column("top", "top", PatternCommands::top)),
                         Map.entry(
                                 "parts",
-                                new Columns()
+                                new TableColumns()
                                         .column("part", "id")
                                         .column("count")
                                         .column("template")),
                         Map.entry(
                                 "examples",
-                                new Columns().instant("time", "time_ms").column("example", "text"))));
+                                new TableColumns().instant("time", "time_ms").column("example", "text"))));
     }
 
     private static Value top(Value values) {

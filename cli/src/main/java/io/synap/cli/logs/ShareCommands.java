@@ -4,20 +4,20 @@ import static io.synap.cli.logs.LogCommands.PROJECT;
 
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.RequestBuilder;
 import io.synap.cli.command.SecretInput;
 import io.synap.cli.command.ServerAddress;
-import io.synap.cli.output.Columns;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** The commands on share links. Stateless. */
 final class ShareCommands {
-    private static final Parameter<Boolean> PASSWORD = Parameter.flag(
+    private static final CliParameter<Boolean> PASSWORD = CliParameter.flag(
             "--password", "", "Protect it with a password, which is asked for or read from standard input.");
 
     private ShareCommands() {}
@@ -28,19 +28,19 @@ final class ShareCommands {
                         "create",
                         "Create a link, and print it once.",
                         PROJECT,
-                        Parameter.text("ANALYSIS", "analysis_id", ""))
+                        CliParameter.text("ANALYSIS", "analysis_id", ""))
                 .with(
-                        Parameter.text("--name TEXT", "name", "Name in the list, such as for whom it is."),
-                        Parameter.time("--expires-in TIME", "expires_in_ms", "How long it works. Default: 7d."),
-                        Parameter.number(
+                        CliParameter.text("--name TEXT", "name", "Name in the list, such as for whom it is."),
+                        CliParameter.time("--expires-in TIME", "expires_in_ms", "How long it works. Default: 7d."),
+                        CliParameter.number(
                                 "--max-views N", "max_views", "How often it shows the report. Default: no limit."),
                         PASSWORD,
-                        Parameter.bool("--redact BOOLEAN", "redact", "Hide secrets and personal data. Default: true."))
+                        CliParameter.bool("--redact BOOLEAN", "redact", "Hide secrets and personal data. Default: true."))
                 .runs(ShareCommands::create);
         shares.command("list", "List the links of a project, the newest first.", PROJECT, LogCommands.SEARCH)
                 .lists(
                         "logs.list_shares",
-                        new Columns()
+                        new TableColumns()
                                 .column("id")
                                 .column("analysis", "analysis_id")
                                 .column("status")
@@ -49,12 +49,12 @@ final class ShareCommands {
                                 .column("password", "has_password")
                                 .instant("expires", "expires_ms")
                                 .column("name"));
-        shares.command("revoke", "End a link.", PROJECT, Parameter.text("ID", "id", ""))
-                .calls("logs.revoke_share", Printer.done("OK"));
+        shares.command("revoke", "End a link.", PROJECT, CliParameter.text("ID", "id", ""))
+                .calls("logs.revoke_share", ResultPrinter.done("OK"));
         return shares;
     }
 
-    private static int create(Invocation run) {
+    private static int create(CliInvocation run) {
         RequestBuilder request = run.request();
         if (run.has(PASSWORD)) {
             request.text("password", SecretInput.readNew(run.context(), "Password of the link"));

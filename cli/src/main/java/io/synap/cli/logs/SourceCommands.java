@@ -3,14 +3,14 @@ package io.synap.cli.logs;
 import static io.synap.cli.logs.LogCommands.PROJECT;
 
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
-import io.synap.cli.output.Columns;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
+import io.synap.cli.output.TableColumns;
 
 /** The commands on the sources of a project. Stateless. */
 final class SourceCommands {
-    private static final Parameter<String> ID = Parameter.text("ID", "id", "");
-    private static final Printer STATE = Printer.done(source -> source.get("state")
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+    private static final ResultPrinter STATE = ResultPrinter.done(source -> source.get("state")
                     .text()
             + source.get("port").integerIfAny().stream()
                     .mapToObj(port -> ", port " + port)
@@ -25,7 +25,7 @@ final class SourceCommands {
         sources.command("list", "List the sources of a project.", PROJECT, LogCommands.SEARCH, LogCommands.DELETED)
                 .lists(
                         "logs.list_sources",
-                        new Columns()
+                        new TableColumns()
                                 .column("id")
                                 .column("type")
                                 .column("state")
@@ -34,7 +34,7 @@ final class SourceCommands {
                                 .column("reason"));
         sources.command("create", "Create a source, and start it.", PROJECT, ID)
                 .with(
-                        Parameter.choice(
+                        CliParameter.choice(
                                         "--type TYPE",
                                         "type",
                                         "syslog, gelf, file, command, http or push.",
@@ -45,30 +45,30 @@ final class SourceCommands {
                                         "http",
                                         "push")
                                 .required(),
-                        Parameter.text("--name TEXT", "name", "Name for people."),
-                        Parameter.number("--port PORT", "port", "Port of a syslog or GELF listener."),
-                        Parameter.choice("--protocol PROTOCOL", "protocol", "tcp, udp or both.", "tcp", "udp", "both"),
-                        Parameter.text("--path PATH", "path", "File on the server to follow."),
-                        Parameter.choice(
+                        CliParameter.text("--name TEXT", "name", "Name for people."),
+                        CliParameter.number("--port PORT", "port", "Port of a syslog or GELF listener."),
+                        CliParameter.choice("--protocol PROTOCOL", "protocol", "tcp, udp or both.", "tcp", "udp", "both"),
+                        CliParameter.text("--path PATH", "path", "File on the server to follow."),
+                        CliParameter.choice(
                                 "--from PLACE",
                                 "from",
                                 "Where a file is read first: beginning or end.",
                                 "beginning",
                                 "end"),
-                        Parameter.text("--command NAME", "command", "A name in the server's logs.commands."),
-                        Parameter.text("--url URL", "url", "Address to poll."),
-                        Parameter.pairs("--header NAME=VALUE", "headers", "Header of each poll; can be repeated."),
-                        Parameter.time(
+                        CliParameter.text("--command NAME", "command", "A name in the server's logs.commands."),
+                        CliParameter.text("--url URL", "url", "Address to poll."),
+                        CliParameter.pairs("--header NAME=VALUE", "headers", "Header of each poll; can be repeated."),
+                        CliParameter.time(
                                 "--interval TIME", "interval_ms", "Time between polls, or between runs of a command."))
                 .calls("logs.create_source", STATE);
         sources.command("show", "Show a source with its state and its counts.", PROJECT, ID)
-                .calls("logs.get_source", Printer.result());
+                .calls("logs.get_source", ResultPrinter.result());
         sources.command("stop", "Stop a source.", PROJECT, ID).calls("logs.stop_source", STATE);
         sources.command("start", "Start a source that is stopped, failing or deleted softly.", PROJECT, ID)
                 .calls("logs.start_source", STATE);
         sources.command("delete", "Stop and delete a source. Its records stay.", PROJECT, ID)
-                .with(Parameter.flag("--hard", "hard", "Also remove its position and its counts."))
-                .calls("logs.delete_source", Printer.done("OK"));
+                .with(CliParameter.flag("--hard", "hard", "Also remove its position and its counts."))
+                .calls("logs.delete_source", ResultPrinter.done("OK"));
         return sources;
     }
 }

@@ -3,12 +3,12 @@ package io.synap.cli.metric;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.FollowOptions;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
-import io.synap.cli.output.Columns;
-import io.synap.cli.output.EventText;
-import io.synap.cli.output.Style;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
+import io.synap.cli.output.TableColumns;
+import io.synap.cli.output.EventLineBuilder;
+import io.synap.cli.output.AnsiStyle;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
 import java.util.ArrayList;
@@ -16,21 +16,21 @@ import java.util.List;
 
 /** The commands on the windows of requests. Stateless. */
 public final class TrafficCommands {
-    private static final Parameter<String> PROJECT =
-            Parameter.text("--project ID", "project", "Only this project; by default all that you may read.");
+    private static final CliParameter<String> PROJECT =
+            CliParameter.text("--project ID", "project", "Only this project; by default all that you may read.");
 
-    private static final List<Parameter<?>> FILTERS = List.of(
+    private static final List<CliParameter<?>> FILTERS = List.of(
             PROJECT,
-            Parameter.text("--service NAME", "service", "Only this service."),
-            Parameter.text("--method METHOD", "method", "Only this method."),
-            Parameter.text("--endpoint ROUTE", "endpoint", "Only this endpoint, such as /users/:id."));
+            CliParameter.text("--service NAME", "service", "Only this service."),
+            CliParameter.text("--method METHOD", "method", "Only this method."),
+            CliParameter.text("--endpoint ROUTE", "endpoint", "Only this endpoint, such as /users/:id."));
 
-    private static final List<Parameter<?>> RANGE = List.of(
-            Parameter.instant("--from TIME", "startDate", "Start of the range."),
-            Parameter.instant("--to TIME", "endDate", "End of the range."));
+    private static final List<CliParameter<?>> RANGE = List.of(
+            CliParameter.instant("--from TIME", "startDate", "Start of the range."),
+            CliParameter.instant("--to TIME", "endDate", "End of the range."));
 
-    private static final Parameter<String> SIZE =
-            Parameter.text("--window SIZE", "windowSize", "Length of a window, such as 1m, 1h or 1d.");
+    private static final CliParameter<String> SIZE =
+            CliParameter.text("--window SIZE", "windowSize", "Length of a window, such as 1m, 1h or 1d.");
 
     private TrafficCommands() {}
 
@@ -39,7 +39,7 @@ public final class TrafficCommands {
         api.command("windows", "List the windows of each endpoint, the newest first.", SIZE)
                 .with(FILTERS)
                 .with(RANGE)
-                .lists("monitor.list_metrics", figures(endpoint(new Columns().column("start", "windowStart"))));
+                .lists("monitor.list_metrics", figures(endpoint(new TableColumns().column("start", "windowStart"))));
         api.command("sum", "Add up a range, by default the last hour, as a series and in total.", SIZE)
                 .with(FILTERS)
                 .with(RANGE)
@@ -47,15 +47,15 @@ public final class TrafficCommands {
         api.command("endpoints", "List the endpoints of a range, by default the last hour, the busiest first.")
                 .with(FILTERS)
                 .with(RANGE)
-                .with(Parameter.text("--order-by FIELD", "order_by", "Such as p95Latency or errorRate."))
-                .with(Parameter.choice("--order WORD", "order", "asc or desc.", "asc", "desc"))
-                .lists("monitor.list_endpoints", figures(endpoint(new Columns())));
+                .with(CliParameter.text("--order-by FIELD", "order_by", "Such as p95Latency or errorRate."))
+                .with(CliParameter.choice("--order WORD", "order", "asc or desc.", "asc", "desc"))
+                .lists("monitor.list_endpoints", figures(endpoint(new TableColumns())));
         api.command("countries", "List the countries of a range, by default the last hour, the busiest first.")
                 .with(FILTERS)
                 .with(RANGE)
                 .lists(
                         "monitor.list_countries",
-                        new Columns()
+                        new TableColumns()
                                 .column("country")
                                 .column("requests", "trafficCount")
                                 .column("share"));
@@ -65,7 +65,7 @@ public final class TrafficCommands {
                         PROJECT)
                 .lists(
                         "monitor.list_status",
-                        new Columns()
+                        new TableColumns()
                                 .column("project")
                                 .column("folded")
                                 .column("late")
@@ -84,11 +84,11 @@ public final class TrafficCommands {
         return api;
     }
 
-    private static Columns endpoint(Columns before) {
+    private static TableColumns endpoint(TableColumns before) {
         return before.column("project").column("service").column("method").column("endpoint");
     }
 
-    private static Columns figures(Columns before) {
+    private static TableColumns figures(TableColumns before) {
         return before.column("requests", "trafficCount")
                 .column("errors", "errorCount")
                 .column("p50", "p50Latency")
@@ -97,21 +97,21 @@ public final class TrafficCommands {
                 .column("quality", "qualityScore");
     }
 
-    private static int printSums(Invocation run, Value sums) {
+    private static int printSums(CliInvocation run, Value sums) {
         if (run.output().isJson()) {
-            return Printer.result().print(run, sums);
+            return ResultPrinter.result().print(run, sums);
         }
         List<Value> rows = new ArrayList<>(sums.get("data").elements());
         rows.removeIf(row -> row.get("trafficCount").integer() == 0);
         rows.add(sums.get("total"));
-        figures(new Columns().column("start", "windowStart").column("end", "windowEnd"))
+        figures(new TableColumns().column("start", "windowStart").column("end", "windowEnd"))
                 .print(run.output(), rows);
         return ExitCodes.OK;
     }
 
-    private static String describe(Style style, WireEvent event) {
+    private static String describe(AnsiStyle style, WireEvent event) {
         Value window = event.get("window");
-        return new EventText(style)
+        return new EventLineBuilder(style)
                 .name(window.get("windowStart"))
                 .detail("project", window.get("project"))
                 .detail("service", window.get("service"))

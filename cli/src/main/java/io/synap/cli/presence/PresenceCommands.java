@@ -2,21 +2,21 @@ package io.synap.cli.presence;
 
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.FollowOptions;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.event.Events;
-import io.synap.cli.output.Columns;
-import io.synap.cli.output.Output;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.event.EventFormatter;
+import io.synap.cli.output.TableColumns;
+import io.synap.cli.output.CliOutput;
 import java.util.Set;
 
 /** The commands on the members of rooms. Stateless. */
 public final class PresenceCommands {
     private static final Set<String> PRESENCE_EVENTS = Set.of("join", "leave", "presence", "deleted");
 
-    private static final Parameter<String> ROOM = Parameter.text("ROOM", "room", "");
+    private static final CliParameter<String> ROOM = CliParameter.text("ROOM", "room", "");
 
-    private static final Columns MEMBERS =
-            new Columns().column("member").column("info").column("connections").instant("since", "since");
+    private static final TableColumns MEMBERS =
+            new TableColumns().column("member").column("info").column("connections").instant("since", "since");
 
     private PresenceCommands() {}
 
@@ -28,15 +28,15 @@ public final class PresenceCommands {
                         "Join a room until interrupted, and print members that join and leave. The room does not need"
                                 + " to exist.")
                 .with(ROOM)
-                .with(Parameter.text("MEMBER", "member", ""))
-                .with(Parameter.json("--info JSON", "info", "Information that other members see."))
+                .with(CliParameter.text("MEMBER", "member", ""))
+                .with(CliParameter.json("--info JSON", "info", "Information that other members see."))
                 .with(FollowOptions.ALL)
                 .runs(run -> FollowOptions.print(
                         run,
                         "presence.join",
                         run.request().flag("watch", true),
                         "in the room; Ctrl-C ends it",
-                        Events::describe));
+                        EventFormatter::describe));
         presence.command("watch", "Print members that join and leave a room, until interrupted. The room must exist.")
                 .with(ROOM)
                 .with(FollowOptions.ALL)
@@ -45,8 +45,8 @@ public final class PresenceCommands {
     }
 
     /** Leaves out the events of the room, which the subscription also delivers. */
-    private static int watch(Invocation run) {
-        Output output = run.output();
+    private static int watch(CliInvocation run) {
+        CliOutput output = run.output();
         return FollowOptions.follow(
                 run,
                 run.client()
@@ -60,7 +60,7 @@ public final class PresenceCommands {
                     if (!PRESENCE_EVENTS.contains(event.type())) {
                         return false;
                     }
-                    output.described(FollowOptions.valueOf(event), Events.describe(output.style(), event));
+                    output.described(FollowOptions.valueOf(event), EventFormatter.describe(output.style(), event));
                     output.flush();
                     return true;
                 });

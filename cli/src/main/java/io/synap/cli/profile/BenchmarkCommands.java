@@ -2,14 +2,14 @@ package io.synap.cli.profile;
 
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.HttpRequests;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Pause;
-import io.synap.cli.command.Printer;
+import io.synap.cli.command.CliHttpClient;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.PollDelay;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.RequestBuilder;
-import io.synap.cli.output.Columns;
-import io.synap.cli.output.Output;
+import io.synap.cli.output.TableColumns;
+import io.synap.cli.output.CliOutput;
 import io.synap.client.wire.Value;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -17,8 +17,8 @@ import java.util.List;
 
 /** The commands on the benchmark that is built into the server. Stateless. */
 public final class BenchmarkCommands {
-    private static final Parameter<String> ID =
-            Parameter.text("[ID]", "id", "A run; by default the latest.").withDefault("latest");
+    private static final CliParameter<String> ID =
+            CliParameter.text("[ID]", "id", "A run; by default the latest.").withDefault("latest");
 
     private BenchmarkCommands() {}
 
@@ -28,7 +28,7 @@ public final class BenchmarkCommands {
                         "run",
                         "Run the benchmark and wait. Exit code 1 if it fails, or is 25 percent slower than before.")
                 .with(
-                        Parameter.choices(
+                        CliParameter.choices(
                                 "--family WORD",
                                 "families",
                                 "kv, queue, stream or pubsub; can be repeated. By default all.",
@@ -36,16 +36,16 @@ public final class BenchmarkCommands {
                                 "queue",
                                 "stream",
                                 "pubsub"),
-                        Parameter.time("--for TIME", "duration_ms", "Time for each operation, up to 10s; default 2s."),
-                        Parameter.number("--clients COUNT", "clients", "Threads that call, up to 8; default 1."),
-                        Parameter.size("--value-size SIZE", "value_bytes", "Up to 4096 bytes; default 64."))
+                        CliParameter.time("--for TIME", "duration_ms", "Time for each operation, up to 10s; default 2s."),
+                        CliParameter.number("--clients COUNT", "clients", "Threads that call, up to 8; default 1."),
+                        CliParameter.size("--value-size SIZE", "value_bytes", "Up to 4096 bytes; default 64."))
                 .runs(BenchmarkCommands::run);
         group.command("list", "List the last runs.")
                 .calls(
                         "benchmark.list",
-                        Printer.rows(
+                        ResultPrinter.rows(
                                 "benchmarks",
-                                new Columns()
+                                new TableColumns()
                                         .column("id")
                                         .instant("started", "started_ms")
                                         .column("status")
@@ -58,11 +58,11 @@ public final class BenchmarkCommands {
         return group;
     }
 
-    private static int run(Invocation run) {
+    private static int run(CliInvocation run) {
         Value state = run.call("benchmark.start");
         String id = state.get("id").text();
         while (state.get("status").text().equals("running")) {
-            Pause.of(Duration.ofMillis(200));
+            PollDelay.of(Duration.ofMillis(200));
             state = run.call("benchmark.get", new RequestBuilder().text("id", id));
         }
         var _ = print(run, state);
@@ -72,20 +72,20 @@ public final class BenchmarkCommands {
         return state.get("status").text().equals("completed") && !isSlower ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static int report(Invocation run) {
+    private static int report(CliInvocation run) {
         String path =
                 "/api/v1/benchmarks/" + run.call("benchmark.get").get("id").text() + "/report";
-        return Printer.raw(
-                run, HttpRequests.text(run, "GET", path, "", run.deadline()).getBytes(StandardCharsets.UTF_8));
+        return ResultPrinter.raw(
+                run, CliHttpClient.text(run, "GET", path, "", run.deadline()).getBytes(StandardCharsets.UTF_8));
     }
 
-    private static int print(Invocation run, Value state) {
-        Output output = run.output();
+    private static int print(CliInvocation run, Value state) {
+        CliOutput output = run.output();
         if (output.isJson()) {
             output.result(state);
             return ExitCodes.OK;
         }
-        new Columns()
+        new TableColumns()
                 .column("operation")
                 .column("per second", "per_second")
                 .column("p50 ms", "p50_ms")

@@ -2,12 +2,12 @@ package io.synap.cli.profile;
 
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.HttpRequests;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.output.Columns;
-import io.synap.cli.output.Fields;
-import io.synap.cli.output.Output;
+import io.synap.cli.command.CliHttpClient;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.output.TableColumns;
+import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.CliOutput;
 import io.synap.client.wire.Value;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,9 +20,9 @@ public final class ProfileCommand {
     /** For the start of the recorder, and for reading the recording. */
     private static final Duration DEADLINE = Duration.ofMinutes(1);
 
-    private static final Parameter<Duration> FOR =
-            Parameter.time("--for TIME", "", "How long to record, up to 5m.").withDefault(Duration.ofSeconds(30));
-    private static final Parameter<String> EVENT = Parameter.choice(
+    private static final CliParameter<Duration> FOR =
+            CliParameter.time("--for TIME", "", "How long to record, up to 5m.").withDefault(Duration.ofSeconds(30));
+    private static final CliParameter<String> EVENT = CliParameter.choice(
                     "--event WORD",
                     "",
                     "What to sample: cpu, java for only Java code, or alloc for allocations.",
@@ -30,10 +30,10 @@ public final class ProfileCommand {
                     "java",
                     "alloc")
             .withDefault("cpu");
-    private static final Parameter<Path> OUT =
-            Parameter.file("--out FILE", "", "Where to write the flame graph.").withDefault(Path.of("profile.html"));
-    private static final Parameter<Path> COLLAPSED =
-            Parameter.file("--collapsed FILE", "", "Also write collapsed stacks, for other tools.");
+    private static final CliParameter<Path> OUT =
+            CliParameter.file("--out FILE", "", "Where to write the flame graph.").withDefault(Path.of("profile.html"));
+    private static final CliParameter<Path> COLLAPSED =
+            CliParameter.file("--collapsed FILE", "", "Also write collapsed stacks, for other tools.");
 
     private ProfileCommand() {}
 
@@ -43,15 +43,15 @@ public final class ProfileCommand {
                 .runs(ProfileCommand::record);
     }
 
-    private static int record(Invocation run) throws IOException {
+    private static int record(CliInvocation run) throws IOException {
         Path page = writable(run, run.get(OUT));
         Optional<Path> stacks = run.find(COLLAPSED).map(file -> writable(run, file));
-        Output output = run.output();
+        CliOutput output = run.output();
         Duration duration = run.get(FOR);
         if (output.showsProgress()) {
             output.note("recording for " + duration.toSeconds() + " s");
         }
-        Value profile = HttpRequests.json(
+        Value profile = CliHttpClient.json(
                 run,
                 "POST",
                 "/api/v1/profile?duration_ms=" + duration.toMillis() + "&event=" + run.get(EVENT) + "&collapsed="
@@ -66,7 +66,7 @@ public final class ProfileCommand {
     }
 
     /** A wrong path must not cost the recording. */
-    private static Path writable(Invocation run, Path file) {
+    private static Path writable(CliInvocation run, Path file) {
         Path folder = file.toAbsolutePath().getParent();
         if (Files.isDirectory(file)
                 || folder == null
@@ -77,9 +77,9 @@ public final class ProfileCommand {
         return file;
     }
 
-    private static void print(Output output, Value profile, Path page) {
+    private static void print(CliOutput output, Value profile, Path page) {
         if (output.isJson()) {
-            Fields facts = new Fields().text("file", page.toString());
+            OutputObjectBuilder facts = new OutputObjectBuilder().text("file", page.toString());
             profile.members().forEach((name, value) -> {
                 if (!name.equals("flame_graph") && !name.equals("collapsed")) {
                     facts.value(name, value);
@@ -91,7 +91,7 @@ public final class ProfileCommand {
         long samples = profile.get("samples").integer();
         long lost = profile.get("lost_samples").integer();
         if (samples > 0) {
-            new Columns()
+            new TableColumns()
                     .column("self %", "self_percent")
                     .column("total %", "total_percent")
                     .column("method")

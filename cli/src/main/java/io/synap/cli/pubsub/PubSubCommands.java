@@ -1,19 +1,19 @@
 package io.synap.cli.pubsub;
 
-import static io.synap.cli.command.Printer.done;
-import static io.synap.cli.command.Printer.field;
-import static io.synap.cli.command.Printer.number;
-import static io.synap.cli.command.Printer.result;
+import static io.synap.cli.command.ResultPrinter.done;
+import static io.synap.cli.command.ResultPrinter.field;
+import static io.synap.cli.command.ResultPrinter.number;
+import static io.synap.cli.command.ResultPrinter.result;
 
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.output.EventText;
-import io.synap.cli.output.Style;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.output.EventLineBuilder;
+import io.synap.cli.output.AnsiStyle;
 import io.synap.client.wire.WireEvent;
 
 /** The commands on channels. Stateless. */
 public final class PubSubCommands {
-    private static final Parameter<String> CHANNEL = Parameter.text("CHANNEL", "channel", "");
+    private static final CliParameter<String> CHANNEL = CliParameter.text("CHANNEL", "channel", "");
 
     private PubSubCommands() {}
 
@@ -21,8 +21,8 @@ public final class PubSubCommands {
         CommandGroup pubsub =
                 new CommandGroup("pubsub", "Publish messages to current subscribers; messages are not stored.");
         pubsub.command("publish", "Publish a message. Exit code 1 if there is no subscriber.", CHANNEL)
-                .with(Parameter.content("MESSAGE", "payload", "Text, - for standard input, or @FILE for a file."))
-                .with(Parameter.pairs("--metadata NAME=TEXT", "metadata", "Metadata of the message; can be repeated."))
+                .with(CliParameter.content("MESSAGE", "payload", "Text, - for standard input, or @FILE for a file."))
+                .with(CliParameter.pairs("--metadata NAME=TEXT", "metadata", "Metadata of the message; can be repeated."))
                 .calls(
                         "pubsub.publish",
                         done(result -> subscribers(
@@ -31,21 +31,21 @@ public final class PubSubCommands {
                                         result.get("subscribers_matched").integer() > 0));
         pubsub.command("subscribe", "Print messages as they arrive.")
                 .alias("tail")
-                .with(Parameter.texts(
+                .with(CliParameter.texts(
                         "CHANNEL...", "channels", "A channel, or a pattern such as orders.* or orders.>."))
-                .with(Parameter.text(
+                .with(CliParameter.text(
                         "--group NAME", "group", "Join a group; each message goes to one of its subscribers."))
-                .with(Parameter.choice(
+                .with(CliParameter.choice(
                         "--policy WHAT",
                         "policy",
                         "What the server does if this subscriber is too slow: disconnect or drop-oldest.",
                         "disconnect",
                         "drop-oldest"))
-                .with(Parameter.number("--buffer N", "buffer", "Maximum number of messages that the server buffers."))
+                .with(CliParameter.number("--buffer N", "buffer", "Maximum number of messages that the server buffers."))
                 .follows("pubsub.subscribe", "listening to %s; Ctrl-C ends it", PubSubCommands::describe);
         pubsub.command("channels", "List channels that have subscribers. Subscribers of patterns do not count.")
-                .with(Parameter.text("[PATTERN]", "match", "A pattern such as orders.*."))
-                .with(Parameter.number("--limit N", "limit", "Maximum number of channels."))
+                .with(CliParameter.text("[PATTERN]", "match", "A pattern such as orders.*."))
+                .with(CliParameter.number("--limit N", "limit", "Maximum number of channels."))
                 .calls("pubsub.topics", field("topics"));
         pubsub.command(
                         "info",
@@ -64,13 +64,13 @@ public final class PubSubCommands {
         return count == 1 ? "1 subscriber" : count + " subscribers";
     }
 
-    private static String describe(Style style, WireEvent event) {
+    private static String describe(AnsiStyle style, WireEvent event) {
         return event.type().equals("gap")
-                ? new EventText(style)
+                ? new EventLineBuilder(style)
                         .kind("gap")
                         .detail("dropped", event.get("dropped"))
                         .toString()
-                : new EventText(style)
+                : new EventLineBuilder(style)
                         .time(event.get("timestamp"))
                         .name(event.get("topic"))
                         .content(event.get("payload"))

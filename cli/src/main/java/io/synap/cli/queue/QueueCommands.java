@@ -1,21 +1,21 @@
 package io.synap.cli.queue;
 
-import static io.synap.cli.command.Printer.count;
-import static io.synap.cli.command.Printer.done;
-import static io.synap.cli.command.Printer.field;
-import static io.synap.cli.command.Printer.result;
+import static io.synap.cli.command.ResultPrinter.count;
+import static io.synap.cli.command.ResultPrinter.done;
+import static io.synap.cli.command.ResultPrinter.field;
+import static io.synap.cli.command.ResultPrinter.result;
 
 import io.synap.cli.command.BatchOptions;
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.DeadLetters;
+import io.synap.cli.command.DeadLetterActions;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Pages;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.ListPaginator;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.RequestBuilder;
-import io.synap.cli.output.Columns;
-import io.synap.cli.output.Fields;
+import io.synap.cli.output.TableColumns;
+import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.SynapClient;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
@@ -28,20 +28,20 @@ import java.util.concurrent.CompletionStage;
 
 /** The commands on queues. Stateless. */
 public final class QueueCommands {
-    static final Parameter<String> QUEUE = Parameter.text("QUEUE", "queue", "");
+    static final CliParameter<String> QUEUE = CliParameter.text("QUEUE", "queue", "");
 
-    private static final Parameter<String> ID = Parameter.text("ID", "message_id", "");
-    private static final Parameter<List<String>> RECEIPTS = Parameter.texts(
+    private static final CliParameter<String> ID = CliParameter.text("ID", "message_id", "");
+    private static final CliParameter<List<String>> RECEIPTS = CliParameter.texts(
             "RECEIPT...", "", "A receipt that receive printed, or a message ID for the current delivery.");
-    private static final Parameter<String> ERROR =
-            Parameter.text("--error TEXT", "error", "The reason, which is stored with the message.");
-    private static final Parameter<String> PAYLOAD =
-            Parameter.content("[PAYLOAD]", "payload", "Text, - for standard input, or @FILE for a file.");
-    private static final Parameter<Boolean> RAW = Parameter.flag("--raw", "", "Print only the payload, unchanged.");
-    private static final Parameter<Boolean> NAMES_ONLY = Parameter.flag("--names", "", "Print names only.");
+    private static final CliParameter<String> ERROR =
+            CliParameter.text("--error TEXT", "error", "The reason, which is stored with the message.");
+    private static final CliParameter<String> PAYLOAD =
+            CliParameter.content("[PAYLOAD]", "payload", "Text, - for standard input, or @FILE for a file.");
+    private static final CliParameter<Boolean> RAW = CliParameter.flag("--raw", "", "Print only the payload, unchanged.");
+    private static final CliParameter<Boolean> NAMES_ONLY = CliParameter.flag("--names", "", "Print names only.");
 
     private static final int STATS_CALLS_MAX = 64;
-    private static final Columns QUEUES = new Columns()
+    private static final TableColumns QUEUES = new TableColumns()
             .column("queue")
             .column("depth")
             .column("ready")
@@ -52,14 +52,14 @@ public final class QueueCommands {
             .column("oldest ms", "oldest_ready_age_ms")
             .column("paused", "settings.paused")
             .flag("internal");
-    private static final Columns MESSAGES = new Columns()
+    private static final TableColumns MESSAGES = new TableColumns()
             .column("id", "message_id")
             .column("state")
             .instant("published", "published_ms")
             .column("priority")
             .column("deliveries", "deliveries_total")
             .column("bytes", "payload_length");
-    private static final Columns DEAD_LETTERS = new Columns()
+    private static final TableColumns DEAD_LETTERS = new TableColumns()
             .column("id", "message_id")
             .column("reason")
             .instant("died", "last_died_ms")
@@ -81,40 +81,40 @@ public final class QueueCommands {
 
     private static void addCreate(CommandGroup queue) {
         queue.command("create", "Create a queue, or change the settings of an existing one.", QUEUE)
-                .with(Parameter.flag("--new", "nx", "Fail if the name exists."))
-                .with(Parameter.number("--max-depth N", "max_depth", "Maximum number of messages; 0 for no limit."))
-                .with(Parameter.size("--max-bytes BYTES", "max_bytes", "Maximum size of all messages, such as 64MB."))
-                .with(Parameter.choice(
+                .with(CliParameter.flag("--new", "nx", "Fail if the name exists."))
+                .with(CliParameter.number("--max-depth N", "max_depth", "Maximum number of messages; 0 for no limit."))
+                .with(CliParameter.size("--max-bytes BYTES", "max_bytes", "Maximum size of all messages, such as 64MB."))
+                .with(CliParameter.choice(
                         "--overflow WHAT",
                         "overflow",
                         "What happens if the queue is full: reject or drop_oldest.",
                         "reject",
                         "drop_oldest"))
-                .with(Parameter.time(
+                .with(CliParameter.time(
                         "--lease TIME",
                         "lease_ms",
                         "Time in which a consumer must acknowledge a message, such as 30s."))
-                .with(Parameter.number(
+                .with(CliParameter.number(
                         "--max-deliveries N",
                         "max_deliveries",
                         "Number of deliveries after which a message becomes a dead letter."))
-                .with(Parameter.number("--priority 0-9", "default_priority", "Default priority of messages."))
-                .with(Parameter.number(
+                .with(CliParameter.number("--priority 0-9", "default_priority", "Default priority of messages."))
+                .with(CliParameter.number(
                         "--prefetch N", "prefetch", "Maximum number of unacknowledged messages of one consumer."))
-                .with(Parameter.time("--ttl TIME", "message_ttl_ms", "Default time to live of messages."))
-                .with(Parameter.time(
+                .with(CliParameter.time("--ttl TIME", "message_ttl_ms", "Default time to live of messages."))
+                .with(CliParameter.time(
                         "--dedup-window TIME", "dedup_window_ms", "Time for which deduplication IDs are remembered."))
-                .with(Parameter.time(
+                .with(CliParameter.time(
                         "--backoff-min TIME",
                         "backoff_min_ms",
                         "Delay before the second delivery. It doubles with each further delivery."))
-                .with(Parameter.time("--backoff-max TIME", "backoff_max_ms", "Maximum delay before a delivery."))
-                .with(Parameter.number(
+                .with(CliParameter.time("--backoff-max TIME", "backoff_max_ms", "Maximum delay before a delivery."))
+                .with(CliParameter.number(
                         "--fairness-every N",
                         "fairness_every",
                         "Every Nth delivery is a message of the lowest priority."))
-                .with(Parameter.number("--dead-max N", "dead_letters_max", "Maximum number of dead letters."))
-                .with(Parameter.time(
+                .with(CliParameter.number("--dead-max N", "dead_letters_max", "Maximum number of dead letters."))
+                .with(CliParameter.time(
                         "--dead-retention TIME", "dead_letter_retention_ms", "Time for which dead letters are kept."))
                 .calls("queue.create", done(result -> result.get("created").flag() ? "created" : "changed"));
     }
@@ -122,24 +122,24 @@ public final class QueueCommands {
     private static void addPublish(CommandGroup queue) {
         queue.command("publish", "Publish a message, or with --batch or --lines the lines of standard input.")
                 .with(QUEUE, PAYLOAD)
-                .with(Parameter.number("--priority 0-9", "priority", "Priority; 9 is the highest."))
-                .with(Parameter.time("--delay TIME", "delay_ms", "Time before the first delivery."))
-                .with(Parameter.time("--ttl TIME", "ttl_ms", "Time after which the message becomes a dead letter."))
-                .with(Parameter.number(
+                .with(CliParameter.number("--priority 0-9", "priority", "Priority; 9 is the highest."))
+                .with(CliParameter.time("--delay TIME", "delay_ms", "Time before the first delivery."))
+                .with(CliParameter.time("--ttl TIME", "ttl_ms", "Time after which the message becomes a dead letter."))
+                .with(CliParameter.number(
                         "--max-deliveries N",
                         "max_deliveries",
                         "Number of deliveries after which the message becomes a dead letter."))
-                .with(Parameter.text(
+                .with(CliParameter.text(
                         "--dedup-id ID",
                         "dedup_id",
                         "Messages with the same ID are published once within the queue's deduplication window."))
-                .with(Parameter.text(
+                .with(CliParameter.text(
                         "--key KEY",
                         "ordering_key",
                         "Ordering key; messages with the same key are delivered in order."))
-                .with(Parameter.pairs("--header NAME=VALUE", "headers", "A header; can be repeated."))
+                .with(CliParameter.pairs("--header NAME=VALUE", "headers", "A header; can be repeated."))
                 .with(BatchOptions.PARAMETERS)
-                .with(Parameter.flag("--base64", "", "PAYLOAD is base64."))
+                .with(CliParameter.flag("--base64", "", "PAYLOAD is base64."))
                 .usage(help -> help.footer(
                         "",
                         "With --batch, a line is a JSON object such as {\"payload\": {\"to\": \"ada\"}, \"priority\":"
@@ -149,21 +149,21 @@ public final class QueueCommands {
     }
 
     private static void addDeliveries(CommandGroup queue) {
-        queue.add(Receiving.receive());
+        queue.add(QueueReceiveCommands.receive());
         queue.command("ack", "Acknowledge messages.", QUEUE, RECEIPTS).runs(run -> settle(run, "ack", "acknowledged"));
         queue.command("nack", "Return messages to the queue: at once, after a delay, or after the queue's backoff.")
                 .with(QUEUE, RECEIPTS)
-                .with(Parameter.time("--delay TIME", "delay_ms", "Time before the next delivery."))
-                .with(Parameter.flag("--backoff", "backoff", "Wait for the queue's backoff."), ERROR)
+                .with(CliParameter.time("--delay TIME", "delay_ms", "Time before the next delivery."))
+                .with(CliParameter.flag("--backoff", "backoff", "Wait for the queue's backoff."), ERROR)
                 .runs(run -> settle(run, "nack", "given back"));
         queue.command("reject", "Turn messages into dead letters.", QUEUE, RECEIPTS, ERROR)
                 .runs(run -> settle(run, "reject", "rejected"));
         queue.command("extend", "Extend leases.", QUEUE, RECEIPTS)
-                .with(Parameter.time("--lease TIME", "lease_ms", "New length of the lease, starting now, such as 30s.")
+                .with(CliParameter.time("--lease TIME", "lease_ms", "New length of the lease, starting now, such as 30s.")
                         .required())
                 .runs(run -> settle(run, "extend", "extended"));
-        queue.add(Receiving.consume());
-        queue.add(Receiving.tail());
+        queue.add(QueueReceiveCommands.consume());
+        queue.add(QueueReceiveCommands.tail());
     }
 
     private static void addQueues(CommandGroup queue) {
@@ -178,7 +178,7 @@ public final class QueueCommands {
         queue.command("length", "Print the number of messages that are ready, delayed or in flight.", QUEUE)
                 .calls("queue.len", field("depth"));
         queue.command("purge", "Remove messages.", QUEUE)
-                .with(Parameter.choice(
+                .with(CliParameter.choice(
                                 "--scope WHICH",
                                 "scope",
                                 "ready: messages that wait for delivery (default); all: also messages in flight and"
@@ -193,7 +193,7 @@ public final class QueueCommands {
                 .calls("queue.pause", done("paused"));
         queue.command("resume", "Resume deliveries of a paused queue.", QUEUE).calls("queue.resume", done("resumed"));
         queue.command("delete", "Delete a queue with its messages.", QUEUE)
-                .with(Parameter.flag("--force", "force", "Also if it is an internal queue of the server."))
+                .with(CliParameter.flag("--force", "force", "Also if it is an internal queue of the server."))
                 .calls(
                         "queue.delete",
                         done(result -> "deleted, with " + result.get("messages").integer() + " messages"))
@@ -204,28 +204,28 @@ public final class QueueCommands {
         CommandGroup dead = new CommandGroup(
                 "dead", "Manage dead letters: messages that were rejected, expired, or delivered too often.");
         dead.command("list", "List dead letters, oldest first.", QUEUE)
-                .with(DeadLetters.FILTER)
+                .with(DeadLetterActions.FILTER)
                 .lists("queue.dead", DEAD_LETTERS);
         dead.command("show", "Show a dead letter with its payload and history.", QUEUE, ID, RAW)
                 .calls(
                         "queue.deadget",
                         (run, letter) -> run.has(RAW)
-                                ? Printer.raw(run, letter.get("payload").bytes())
+                                ? ResultPrinter.raw(run, letter.get("payload").bytes())
                                 : result().print(run, letter));
-        dead.add(new DeadLetters("queue.redrive", "queue.redrivestate", "queue.stats")
+        dead.add(new DeadLetterActions("queue.redrive", "queue.redrivestate", "queue.stats")
                 .redrive(
                         "Return dead letters to the queue, by ID or all that match the options. Shows the progress."
                                 + " Exit code 3 if the redrive halted because messages became dead letters again.",
                         List.of(QUEUE),
-                        Parameter.texts("[ID...]", "ids", "")));
+                        CliParameter.texts("[ID...]", "ids", "")));
         dead.command("stop", "Stop a running redrive. Exit code 1 if there is none.", QUEUE)
                 .calls(
                         "queue.redrivestop",
                         done(result -> result.get("stopped").flag() ? "stopped" : "there was none")
                                 .okIf(result -> result.get("stopped").flag()));
         dead.command("remove", "Remove messages by ID, also those that are not dead letters.", QUEUE)
-                .with(Parameter.texts("ID...", "ids", ""))
-                .calls("queue.remove", Printer.batch("removed"));
+                .with(CliParameter.texts("ID...", "ids", ""))
+                .calls("queue.remove", ResultPrinter.batch("removed"));
         dead.command("purge", "Remove all dead letters.", QUEUE)
                 .runs(run -> count("purged", "dead letters removed")
                         .print(run, run.call("queue.purge", run.request().text("scope", "dead"))))
@@ -233,7 +233,7 @@ public final class QueueCommands {
         return dead;
     }
 
-    private static int publish(Invocation run) {
+    private static int publish(CliInvocation run) {
         if (run.has(PAYLOAD) == BatchOptions.isUsed(run)) {
             throw run.misused("use either PAYLOAD or one of --batch and --lines");
         }
@@ -247,20 +247,20 @@ public final class QueueCommands {
     }
 
     /** Ends or changes deliveries. If there is only one, its refusal is an error. */
-    private static int settle(Invocation run, String command, String text) {
+    private static int settle(CliInvocation run, String command, String text) {
         List<String> receipts = run.get(RECEIPTS);
         RequestBuilder request = run.request();
         return receipts.size() == 1
                 ? done(text).print(run, run.call("queue." + command, request.text("receipt", receipts.getFirst())))
-                : Printer.batch(text).print(run, run.call("queue." + command, request.texts("receipts", receipts)));
+                : ResultPrinter.batch(text).print(run, run.call("queue." + command, request.texts("receipts", receipts)));
     }
 
     private record StatsCall(Value name, CompletionStage<Value> stats) {}
 
-    private static int list(Invocation run) {
+    private static int list(CliInvocation run) {
         SynapClient client = run.client();
         // A name that is not text is returned in an object.
-        List<Value> names = Pages.names(run, "queue.list", "queues").stream()
+        List<Value> names = ListPaginator.names(run, "queue.list", "queues").stream()
                 .map(name -> name instanceof Value.Structure ? name.get("queue") : name)
                 .toList();
         if (run.has(NAMES_ONLY)) {
@@ -283,8 +283,8 @@ public final class QueueCommands {
 
     private static void addRow(StatsCall call, List<Value> rows) {
         try {
-            Value stats = Invocation.await(call.stats());
-            rows.add(new Fields().value("queue", call.name()).all(stats).make());
+            Value stats = CliInvocation.await(call.stats());
+            rows.add(new OutputObjectBuilder().value("queue", call.name()).all(stats).make());
         } catch (SynapClientException failed) {
             if (!failed.is(ErrorCode.QUEUE_NOT_FOUND)) {
                 throw failed;

@@ -2,13 +2,13 @@ package io.synap.cli.redis;
 
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Login;
-import io.synap.cli.command.Parameter;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliCredentials;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ServerAddress;
-import io.synap.cli.output.Fields;
-import io.synap.cli.output.Output;
-import io.synap.cli.output.Progress;
+import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.ProgressBar;
 import io.synap.cli.resp.RespCommands;
 import io.synap.cli.resp.RespConnection;
 import io.synap.client.error.ClientFault;
@@ -34,28 +34,28 @@ public final class ImportCommand {
     private static final String ADVICE = "check the URL, which starts with rediss:// for TLS";
     private static final String PASSWORD = "REDISCLI_AUTH";
 
-    private static final Parameter<String> SOURCE = Parameter.text(
+    private static final CliParameter<String> SOURCE = CliParameter.text(
             "SOURCE",
             "",
             "An RDB file, which can be gzipped; - for standard input; or"
                     + " redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE], with TLS rediss://. The"
                     + " password can also be in $" + PASSWORD + ".");
-    private static final Parameter<String> EXISTING = Parameter.choice(
+    private static final CliParameter<String> EXISTING = CliParameter.choice(
                     "--existing WHAT",
                     "",
                     "What to do with a key that exists: keep (default) or replace.",
                     "keep",
                     "replace")
             .withDefault("keep");
-    private static final Parameter<Path> STATE = Parameter.file(
+    private static final CliParameter<Path> STATE = CliParameter.file(
                     "--state FILE", "", "File that lets an interrupted import continue; default: synap-import.json.")
             .withDefault(Path.of("synap-import.json"));
-    private static final Parameter<Path> AUTHORITIES = Parameter.file(
+    private static final CliParameter<Path> AUTHORITIES = CliParameter.file(
             "--source-cacert FILE", "", "Authorities that sign the certificate of Redis; default: Java's.");
-    private static final Parameter<Path> CERTIFICATE =
-            Parameter.file("--source-cert FILE", "", "Client certificate for Redis.");
-    private static final Parameter<Path> KEY =
-            Parameter.file("--source-cert-key FILE", "", "Private key of that certificate.");
+    private static final CliParameter<Path> CERTIFICATE =
+            CliParameter.file("--source-cert FILE", "", "Client certificate for Redis.");
+    private static final CliParameter<Path> KEY =
+            CliParameter.file("--source-cert-key FILE", "", "Private key of that certificate.");
 
     private ImportCommand() {}
 
@@ -75,20 +75,20 @@ public final class ImportCommand {
         return group;
     }
 
-    private static int run(Invocation run) throws IOException {
+    private static int run(CliInvocation run) throws IOException {
         Path file = run.get(STATE);
-        Optional<State> saved = State.load(file);
+        Optional<ImportCheckpoint> saved = ImportCheckpoint.load(file);
         if (!Files.isWritable(file.toAbsolutePath().resolveSibling("."))) {
             throw new IllegalArgumentException("'" + file + "' cannot be written; name another file with --state");
         }
-        Output output = run.output();
+        CliOutput output = run.output();
         ServerAddress address = RespCommands.address(run);
-        try (Nodes nodes = connect(run, address, run.tls(), run.login(), RespCommands.ADVICE);
-                Source source = source(run)) {
-            Target target = Target.of(nodes, run.get(EXISTING).equals("replace"));
-            State state = start(saved, source.identity() + " " + address + " " + run.get(EXISTING), target, output);
-            try (Progress progress = output.progress("import", Math.max(0, source.keyCount() - state.read))) {
-                Importer importer = new Importer(target, state, file, output, progress);
+        try (RedisNodeConnections nodes = connect(run, address, run.tls(), run.login(), RespCommands.ADVICE);
+                ImportSource source = source(run)) {
+            ImportTarget target = ImportTarget.of(nodes, run.get(EXISTING).equals("replace"));
+            ImportCheckpoint state = start(saved, source.identity() + " " + address + " " + run.get(EXISTING), target, output);
+            try (ProgressBar progress = output.progress("import", Math.max(0, source.keyCount() - state.read))) {
+                RedisImporter importer = new RedisImporter(target, state, file, output, progress);
                 source.read(state.position, importer);
                 var _ = importer.finish();
             } catch (RuntimeException failure) {
@@ -100,23 +100,23 @@ public final class ImportCommand {
         }
     }
 
-    private static State start(Optional<State> saved, String identity, Target target, Output output) {
-        State state = saved.orElseGet(State::new);
-        if (state.identity.equals(identity) && target.has(new Key(state.lastDatabase, state.lastKey, 0))) {
+    private static ImportCheckpoint start(Optional<ImportCheckpoint> saved, String identity, ImportTarget target, CliOutput output) {
+        ImportCheckpoint state = saved.orElseGet(ImportCheckpoint::new);
+        if (state.identity.equals(identity) && target.has(new ImportedKey(state.lastDatabase, state.lastKey, 0))) {
             output.note("continuing after " + state.read + " keys");
             return state;
         }
         if (saved.isPresent()) {
             output.note("the source, the server or an option has changed since the interrupted import; starting again");
         }
-        State fresh = new State();
+        ImportCheckpoint fresh = new ImportCheckpoint();
         fresh.identity = identity;
         return fresh;
     }
 
-    private static Source source(Invocation run) throws IOException {
+    private static ImportSource source(CliInvocation run) throws IOException {
         if (!run.get(SOURCE).contains("://")) {
-            return FileSource.open(FilePaths.of(run.get(SOURCE)), run.context().in());
+            return RdbImportSource.open(FilePaths.of(run.get(SOURCE)), run.context().in());
         }
         RedisUrl url =
                 RedisUrl.parse(run.get(SOURCE), run.context().environment().getOrDefault(PASSWORD, ""));
@@ -126,9 +126,9 @@ public final class ImportCommand {
         TlsFiles tls = new TlsFiles(
                 run.find(AUTHORITIES), run.find(CERTIFICATE).map(file -> new TlsFiles.Identity(file, run.get(KEY))));
         try {
-            Nodes nodes = connect(run, url.address(), tls, url.login(), ADVICE);
+            RedisNodeConnections nodes = connect(run, url.address(), tls, url.login(), ADVICE);
             try {
-                return new ServerSource(nodes, url.database());
+                return new LiveRedisImportSource(nodes, url.database());
             } catch (RuntimeException failed) {
                 nodes.close();
                 throw failed;
@@ -151,8 +151,8 @@ public final class ImportCommand {
         return SynapClientException.of(ClientFault.NOT_CONNECTED, start + " cannot be read: " + reason, failure);
     }
 
-    private static Nodes connect(Invocation run, ServerAddress first, TlsFiles tls, Login login, String advice) {
-        return new Nodes(first, address -> {
+    private static RedisNodeConnections connect(CliInvocation run, ServerAddress first, TlsFiles tls, CliCredentials login, String advice) {
+        return new RedisNodeConnections(first, address -> {
             RespConnection connection =
                     new RespConnection(address, tls, run.deadlineOr(DEADLINE), StandardCharsets.ISO_8859_1, advice);
             try {
@@ -165,17 +165,17 @@ public final class ImportCommand {
         });
     }
 
-    private static int summarize(State state, Output output) {
+    private static int summarize(ImportCheckpoint state, CliOutput output) {
         List<Value> reasons = state.skipped.entrySet().stream()
-                .map(each -> new Fields()
+                .map(each -> new OutputObjectBuilder()
                         .number("skipped", each.getValue().count())
                         .text("example", each.getValue().example())
                         .text("reason", each.getKey())
                         .make())
                 .toList();
         long skipped =
-                state.skipped.values().stream().mapToLong(State.Skipped::count).sum();
-        Fields summary = new Fields()
+                state.skipped.values().stream().mapToLong(ImportCheckpoint.Skipped::count).sum();
+        OutputObjectBuilder summary = new OutputObjectBuilder()
                 .number("imported", state.imported)
                 .number("expired", state.expired)
                 .number("libraries", state.libraries)

@@ -1,6 +1,6 @@
 package io.synap.cli.redis;
 
-import io.synap.cli.command.Login;
+import io.synap.cli.command.CliCredentials;
 import io.synap.cli.command.ServerAddress;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  *
  * @param database empty if the URL names none
  */
-record RedisUrl(ServerAddress address, Login login, OptionalLong database) {
+record RedisUrl(ServerAddress address, CliCredentials login, OptionalLong database) {
 
     private static final int PORT_DEFAULT = 6379;
 
@@ -30,7 +30,7 @@ record RedisUrl(ServerAddress address, Login login, OptionalLong database) {
         String given = url.group("password") == null ? "" : decoded(url.group("password"));
         return new RedisUrl(
                 ServerAddress.parse((url.group("tls").isEmpty() ? "" : "rediss://") + url.group("host"), PORT_DEFAULT),
-                new Login(
+                new CliCredentials(
                         url.group("user") == null ? "" : decoded(url.group("user")),
                         given.isEmpty() ? password : given),
                 url.group("db").isEmpty() ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(url.group("db"))));

@@ -1,8 +1,8 @@
 package io.synap.cli.request;
 
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.output.Columns;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.output.TableColumns;
 
 /** The commands on records of HTTP requests. Stateless. */
 public final class RequestCommands {
@@ -13,15 +13,15 @@ public final class RequestCommands {
         requests.command(
                         "list",
                         "List the records, the newest first.",
-                        Parameter.text("[PROJECT]", "project", "Default: all projects."),
-                        Parameter.text("--service NAME", "service", "Only requests to this service."),
-                        Parameter.text("--endpoint TEMPLATE", "endpoint", "Only requests to this route."),
-                        Parameter.number("--status CODE", "status__gte", "Only requests with at least this status."),
-                        Parameter.time("--slower TIME", "duration_ms__gt", "Only requests that took longer."),
-                        Parameter.text("--search WORDS", "search", "Only requests with all these words."))
+                        CliParameter.text("[PROJECT]", "project", "Default: all projects."),
+                        CliParameter.text("--service NAME", "service", "Only requests to this service."),
+                        CliParameter.text("--endpoint TEMPLATE", "endpoint", "Only requests to this route."),
+                        CliParameter.number("--status CODE", "status__gte", "Only requests with at least this status."),
+                        CliParameter.time("--slower TIME", "duration_ms__gt", "Only requests that took longer."),
+                        CliParameter.text("--search WORDS", "search", "Only requests with all these words."))
                 .lists(
                         "monitor.list_requests",
-                        new Columns()
+                        new TableColumns()
                                 .instant("time", "time_ms")
                                 .column("service")
                                 .column("method")

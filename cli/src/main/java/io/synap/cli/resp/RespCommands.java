@@ -1,14 +1,14 @@
 package io.synap.cli.resp;
 
-import static io.synap.cli.command.Printer.done;
+import static io.synap.cli.command.ResultPrinter.done;
 
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.RequestBuilder;
 import io.synap.cli.command.ServerAddress;
-import io.synap.cli.output.Fields;
+import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
 import io.synap.protocol.error.ErrorCode;
@@ -27,20 +27,20 @@ public final class RespCommands {
 
     private static final int PORT_DEFAULT = 6380;
 
-    public static final Parameter<String> ADDRESS = Parameter.text(
+    public static final CliParameter<String> ADDRESS = CliParameter.text(
             "--resp HOST:PORT",
             "",
             "Address of the Redis protocol, with TLS rediss://HOST:PORT; default: $SYNAP_RESP, then that of the"
                     + " server.");
-    private static final Parameter<String> PATTERN = Parameter.text(
+    private static final CliParameter<String> PATTERN = CliParameter.text(
                     "[PATTERN]", "", "A pattern such as max*; default: all settings.")
             .withDefault("*");
-    private static final Parameter<String> TEXT = Parameter.text(
+    private static final CliParameter<String> TEXT = CliParameter.text(
                     "[TEXT]", "", "Only settings whose names contain TEXT.")
             .withDefault("");
-    private static final Parameter<String> NAME = Parameter.text("NAME", "", "");
-    private static final Parameter<String> VALUE = Parameter.text("VALUE", "", "");
-    private static final Parameter<Long> LIMIT = Parameter.number(
+    private static final CliParameter<String> NAME = CliParameter.text("NAME", "", "");
+    private static final CliParameter<String> VALUE = CliParameter.text("VALUE", "", "");
+    private static final CliParameter<Long> LIMIT = CliParameter.number(
                     "--limit N", "", "Maximum number of entries; default: 10.")
             .withDefault(10L);
 
@@ -89,10 +89,10 @@ public final class RespCommands {
     }
 
     /** @param settings name, value, name, value and so on */
-    private static int printSettings(Invocation run, List<Value> settings) {
+    private static int printSettings(CliInvocation run, List<Value> settings) {
         List<Value> rows = new ArrayList<>();
         for (int i = 0; i + 1 < settings.size(); i += 2) {
-            rows.add(new Fields()
+            rows.add(new OutputObjectBuilder()
                     .value("name", settings.get(i))
                     .value("value", settings.get(i + 1))
                     .make());
@@ -102,7 +102,7 @@ public final class RespCommands {
     }
 
     private static Value row(List<Value> entry) {
-        return new Fields()
+        return new OutputObjectBuilder()
                 .value("id", entry.get(0))
                 .text("at", Instant.ofEpochSecond(entry.get(1).integer()).toString())
                 .value("micros", entry.get(2))
@@ -113,7 +113,7 @@ public final class RespCommands {
                 .make();
     }
 
-    private static Value call(Invocation run, Object... words) {
+    private static Value call(CliInvocation run, Object... words) {
         ServerAddress address = address(run);
         try (RespConnection connection =
                 new RespConnection(address, run.tls(), run.deadline(), StandardCharsets.UTF_8, ADVICE)) {
@@ -123,7 +123,7 @@ public final class RespCommands {
     }
 
     /** The server's address for the Redis protocol. */
-    public static ServerAddress address(Invocation run) {
+    public static ServerAddress address(CliInvocation run) {
         Optional<String> configured = run.find(ADDRESS)
                 .or(() -> Optional.ofNullable(run.context().environment().get("SYNAP_RESP")));
         if (configured.isPresent()) {
@@ -137,7 +137,7 @@ public final class RespCommands {
     }
 
     /** On a machine with several servers, the default port is that of another one. */
-    private static ServerAddress askServer(Invocation run) {
+    private static ServerAddress askServer(CliInvocation run) {
         ServerAddress server = ServerAddress.firstListening(run.servers());
         Map<String, String> settings = new HashMap<>();
         try {

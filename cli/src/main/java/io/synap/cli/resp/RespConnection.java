@@ -1,6 +1,6 @@
 package io.synap.cli.resp;
 
-import io.synap.cli.command.Login;
+import io.synap.cli.command.CliCredentials;
 import io.synap.cli.command.ServerAddress;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
@@ -68,7 +68,7 @@ public final class RespConnection implements AutoCloseable {
         }
     }
 
-    public void logIn(Login login) {
+    public void logIn(CliCredentials login) {
         if (login.isPresent()) {
             var _ = call(login.command().stream()
                     .map(word -> word.getBytes(StandardCharsets.UTF_8))

@@ -1,24 +1,24 @@
 package io.synap.cli.room;
 
-import static io.synap.cli.command.Printer.count;
-import static io.synap.cli.command.Printer.done;
-import static io.synap.cli.command.Printer.field;
-import static io.synap.cli.command.Printer.result;
+import static io.synap.cli.command.ResultPrinter.count;
+import static io.synap.cli.command.ResultPrinter.done;
+import static io.synap.cli.command.ResultPrinter.field;
+import static io.synap.cli.command.ResultPrinter.result;
 
 import io.synap.cli.command.BatchOptions;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.FollowOptions;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Pages;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.ListPaginator;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.RequestBuilder;
 import io.synap.cli.event.EventParameters;
-import io.synap.cli.event.Events;
-import io.synap.cli.output.Columns;
-import io.synap.cli.output.Fields;
-import io.synap.cli.output.Output;
+import io.synap.cli.event.EventFormatter;
+import io.synap.cli.output.TableColumns;
+import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.CliOutput;
 import io.synap.client.wire.Value;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,31 +28,31 @@ import java.util.Optional;
 public final class RoomCommands {
     private static final long PAGE_MAX = 500;
 
-    static final Parameter<String> ROOM = Parameter.text("ROOM", "room", "");
-    private static final Parameter<Long> OFFSET = Parameter.number("OFFSET", "offset", "");
-    private static final Parameter<Boolean> RAW = Parameter.flag("--raw", "", "Print only the data, unchanged.");
-    private static final Parameter<Boolean> ONLY_NEW = Parameter.flag("--new", "", "Fail if the name exists.");
-    private static final Parameter<Boolean> NAMES_ONLY =
-            Parameter.flag("--names", "", "Print names only, without a limit.");
-    private static final Parameter<String> ONLY_ROOM =
-            Parameter.text("--room ROOM", "room", "Only events of this room.");
-    private static final Parameter<String> DATA =
-            Parameter.content("[DATA]", "data", "Text or JSON, - for standard input, or @FILE for a file.");
-    private static final Parameter<String> STREAM_ID =
-            Parameter.text("--id STREAM-ID", "stream_id", "Stream ID of the event; default: assigned by the server.");
-    private static final Parameter<String> FROM = Parameter.text(
+    static final CliParameter<String> ROOM = CliParameter.text("ROOM", "room", "");
+    private static final CliParameter<Long> OFFSET = CliParameter.number("OFFSET", "offset", "");
+    private static final CliParameter<Boolean> RAW = CliParameter.flag("--raw", "", "Print only the data, unchanged.");
+    private static final CliParameter<Boolean> ONLY_NEW = CliParameter.flag("--new", "", "Fail if the name exists.");
+    private static final CliParameter<Boolean> NAMES_ONLY =
+            CliParameter.flag("--names", "", "Print names only, without a limit.");
+    private static final CliParameter<String> ONLY_ROOM =
+            CliParameter.text("--room ROOM", "room", "Only events of this room.");
+    private static final CliParameter<String> DATA =
+            CliParameter.content("[DATA]", "data", "Text or JSON, - for standard input, or @FILE for a file.");
+    private static final CliParameter<String> STREAM_ID =
+            CliParameter.text("--id STREAM-ID", "stream_id", "Stream ID of the event; default: assigned by the server.");
+    private static final CliParameter<String> FROM = CliParameter.text(
             "--from WHERE",
             "",
             "Start at: first, last, an offset, a stream ID, or a time such as 2026-01-31T12:00:00Z.");
-    private static final Parameter<Long> LIMIT = Parameter.number(
+    private static final CliParameter<Long> LIMIT = CliParameter.number(
                     "-n, --limit N", "", "Maximum number of events; default: 100; 0 for all.")
             .withDefault(100L);
-    private static final Parameter<Boolean> PRESENCE =
-            Parameter.flag("--presence", "", "Also print members that join and leave.");
-    private static final Parameter<String> MEMBER =
-            Parameter.text("--member ID", "presence.member", "Join the room as this member; implies --presence.");
+    private static final CliParameter<Boolean> PRESENCE =
+            CliParameter.flag("--presence", "", "Also print members that join and leave.");
+    private static final CliParameter<String> MEMBER =
+            CliParameter.text("--member ID", "presence.member", "Join the room as this member; implies --presence.");
 
-    private static final Columns ROOMS = new Columns()
+    private static final TableColumns ROOMS = new TableColumns()
             .column("room")
             .column("length")
             .column("first", "first_offset")
@@ -61,7 +61,7 @@ public final class RoomCommands {
             .instant("created", "created_at")
             .instant("oldest", "oldest_event_at")
             .flag("internal");
-    private static final Columns EVENTS_WITH_ROOM = Events.addTo(new Columns().column("room"));
+    private static final TableColumns EVENTS_WITH_ROOM = EventFormatter.addTo(new TableColumns().column("room"));
 
     private RoomCommands() {}
 
@@ -93,7 +93,7 @@ public final class RoomCommands {
                                 + " appended atomically."))
                 .runs(RoomCommands::publish);
         stream.command("read", "Print events. Exit code 1 if there is none.", ROOM, FROM, LIMIT)
-                .with(Parameter.flag("--reverse", "reverse", "Newest first."), Invocation.WAIT)
+                .with(CliParameter.flag("--reverse", "reverse", "Newest first."), CliInvocation.WAIT)
                 .runs(RoomCommands::read);
         stream.command("get", "Show an event with all its fields.", ROOM, OFFSET, RAW)
                 .calls("stream.get", RoomCommands::printEvent);
@@ -102,59 +102,59 @@ public final class RoomCommands {
                         "Print events as they arrive, until interrupted. Continues where it stopped after a lost"
                                 + " connection.")
                 .with(ROOM, EventParameters.START)
-                .with(Parameter.text("--cursor CURSOR", "cursor", "Continue after the event with this cursor."))
-                .with(Parameter.flag("--create", "create", "Create the room if it does not exist."), PRESENCE, MEMBER)
+                .with(CliParameter.text("--cursor CURSOR", "cursor", "Continue after the event with this cursor."))
+                .with(CliParameter.flag("--create", "create", "Create the room if it does not exist."), PRESENCE, MEMBER)
                 .with(FollowOptions.ALL)
                 .runs(RoomCommands::tail);
     }
 
     private static void addRooms(CommandGroup stream) {
-        stream.command("list", "List rooms with statistics.", Pages.LIMIT)
-                .with(Parameter.text("--prefix PREFIX", "prefix", "Only names that start with PREFIX."), NAMES_ONLY)
+        stream.command("list", "List rooms with statistics.", ListPaginator.LIMIT)
+                .with(CliParameter.text("--prefix PREFIX", "prefix", "Only names that start with PREFIX."), NAMES_ONLY)
                 .runs(run -> run.has(NAMES_ONLY)
                         ? field("rooms").print(run, run.call("stream.list", new RequestBuilder()))
-                        : Pages.print(run, "stream.rooms", ROOMS));
+                        : ListPaginator.print(run, "stream.rooms", ROOMS));
         stream.command("stats", "Show the settings and statistics of a room.", ROOM)
                 .calls("stream.info", (run, info) -> {
                     Value subscribers = run.call("stream.stats").get("subscriber_count");
                     return result().print(
                                     run,
-                                    new Fields()
+                                    new OutputObjectBuilder()
                                             .all(info)
                                             .value("subscribers", subscribers)
                                             .make());
                 });
         stream.command("trim", "Remove the oldest events. Requires one of the first five options.", ROOM)
                 .oneOf(
-                        Parameter.number("--keep-events N", "count", "Keep the newest N events."),
-                        Parameter.size("--keep-bytes BYTES", "bytes", "Keep the newest events up to about this size."),
-                        Parameter.number(
+                        CliParameter.number("--keep-events N", "count", "Keep the newest N events."),
+                        CliParameter.size("--keep-bytes BYTES", "bytes", "Keep the newest events up to about this size."),
+                        CliParameter.number(
                                 "--before-offset OFFSET", "before_offset", "Remove events before this offset."),
-                        Parameter.text(
+                        CliParameter.text(
                                 "--before-id STREAM-ID", "before_stream_id", "Remove events before this stream ID."),
-                        Parameter.instant(
+                        CliParameter.instant(
                                 "--before MOMENT",
                                 "before_ms",
                                 "Remove events older than a time such as 2026-01-31T12:00:00Z."))
                 .calls("stream.xtrim", count("removed", "events removed"));
         stream.command("remove", "Remove one event.", ROOM, OFFSET).calls("stream.xdel", done("removed"));
         stream.command("delete", "Delete a room with its events and groups.", ROOM)
-                .with(Parameter.flag("--force", "force", "Also if it is an internal room of the server."))
+                .with(CliParameter.flag("--force", "force", "Also if it is an internal room of the server."))
                 .calls("stream.delete", done("deleted"))
                 .confirm("Delete room '%s' with its events and groups?");
     }
 
     private static void addCauses(CommandGroup stream) {
         stream.command("correlated", "List the events with a correlation ID, in all rooms or in one.")
-                .with(Parameter.text("CORRELATION-ID", "correlation_id", ""), ONLY_ROOM, Pages.LIMIT)
+                .with(CliParameter.text("CORRELATION-ID", "correlation_id", ""), ONLY_ROOM, ListPaginator.LIMIT)
                 .runs(run ->
-                        Pages.print(run, run.has(ONLY_ROOM) ? "stream.read" : "stream.correlated", EVENTS_WITH_ROOM));
+                        ListPaginator.print(run, run.has(ONLY_ROOM) ? "stream.read" : "stream.correlated", EVENTS_WITH_ROOM));
         stream.command("descendants", "List the events that an event caused, directly or indirectly.")
-                .with(Parameter.text("ID", "id", "ID of the event: room:epoch:offset."))
+                .with(CliParameter.text("ID", "id", "ID of the event: room:epoch:offset."))
                 .lists("stream.descendants", EVENTS_WITH_ROOM);
     }
 
-    private static int publish(Invocation run) {
+    private static int publish(CliInvocation run) {
         if (BatchOptions.isUsed(run)) {
             if (run.has(DATA) || run.has(STREAM_ID)) {
                 throw run.misused("use either DATA or one of --batch and --lines");
@@ -164,13 +164,13 @@ public final class RoomCommands {
         return done(result -> "offset " + result.get("offset").integer()).print(run, run.call("stream.publish"));
     }
 
-    private static int printEvent(Invocation run, Value event) {
+    private static int printEvent(CliInvocation run, Value event) {
         Value data = event.get("data");
-        return run.has(RAW) ? Printer.raw(run, data.isNull() ? new byte[0] : data.bytes()) : result().print(run, event);
+        return run.has(RAW) ? ResultPrinter.raw(run, data.isNull() ? new byte[0] : data.bytes()) : result().print(run, event);
     }
 
-    private static int read(Invocation run) {
-        Output output = run.output();
+    private static int read(CliInvocation run) {
+        CliOutput output = run.output();
         long limit = run.get(LIMIT);
         List<Value> events = new ArrayList<>();
         Optional<String> start = run.find(FROM);
@@ -189,7 +189,7 @@ public final class RoomCommands {
                     : start;
         }
         if (!events.isEmpty() || output.isJson()) {
-            Events.columns().print(output, events);
+            EventFormatter.columns().print(output, events);
         }
         if (hasMore) {
             output.note("there is more; it goes on --from " + start.orElse("first"));
@@ -197,12 +197,12 @@ public final class RoomCommands {
         return events.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
     }
 
-    private static int tail(Invocation run) {
+    private static int tail(CliInvocation run) {
         RequestBuilder request = run.request();
         if (run.has(PRESENCE) && !run.has(MEMBER)) {
             request.flag("presence", true);
         }
         return FollowOptions.print(
-                run, "stream.subscribe", request, "following the room; Ctrl-C ends it", Events::describe);
+                run, "stream.subscribe", request, "following the room; Ctrl-C ends it", EventFormatter::describe);
     }
 }

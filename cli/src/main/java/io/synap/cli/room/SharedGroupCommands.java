@@ -1,30 +1,30 @@
 package io.synap.cli.room;
 
-import static io.synap.cli.command.Printer.batch;
-import static io.synap.cli.command.Printer.count;
-import static io.synap.cli.command.Printer.done;
-import static io.synap.cli.command.Printer.result;
+import static io.synap.cli.command.ResultPrinter.batch;
+import static io.synap.cli.command.ResultPrinter.count;
+import static io.synap.cli.command.ResultPrinter.done;
+import static io.synap.cli.command.ResultPrinter.result;
 
 import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.DeadLetters;
+import io.synap.cli.command.DeadLetterActions;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.event.Events;
-import io.synap.cli.output.Columns;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.event.EventFormatter;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.List;
 
 /** The commands on groups that share the events of a room. Stateless. */
 final class SharedGroupCommands {
-    private static final Parameter<String> GROUP = Parameter.text("GROUP", "group", "");
-    private static final Parameter<List<String>> RECEIPTS = Parameter.texts(
+    private static final CliParameter<String> GROUP = CliParameter.text("GROUP", "group", "");
+    private static final CliParameter<List<String>> RECEIPTS = CliParameter.texts(
             "RECEIPT...", "receipts", "A receipt that receive printed, or an offset for the current delivery.");
-    private static final Parameter<String> ERROR =
-            Parameter.text("--error TEXT", "error", "The reason, which is stored.");
-    private static final Parameter<List<Long>> OFFSETS = Parameter.numbers("[OFFSET...]", "offsets", "");
+    private static final CliParameter<String> ERROR =
+            CliParameter.text("--error TEXT", "error", "The reason, which is stored.");
+    private static final CliParameter<List<Long>> OFFSETS = CliParameter.numbers("[OFFSET...]", "offsets", "");
 
-    private static final Columns GROUPS = new Columns()
+    private static final TableColumns GROUPS = new TableColumns()
             .column("group")
             .column("cursor")
             .column("lag")
@@ -32,12 +32,12 @@ final class SharedGroupCommands {
             .column("available")
             .column("delayed")
             .column("dead letters", "dead_letters");
-    private static final Columns DELIVERIES = Events.addTo(new Columns()
+    private static final TableColumns DELIVERIES = EventFormatter.addTo(new TableColumns()
             .column("receipt")
             .column("delivery", "delivery_count")
             .flag("redelivered")
             .instant("lease until", "lease_ends_at"));
-    private static final Columns PENDING = new Columns()
+    private static final TableColumns PENDING = new TableColumns()
             .column("offset")
             .column("receipt")
             .column("state")
@@ -46,7 +46,7 @@ final class SharedGroupCommands {
             .instant("delivered", "handed_out_at")
             .instant("until", "deadline")
             .column("error", "last_error");
-    private static final Columns DEAD_LETTERS = new Columns()
+    private static final TableColumns DEAD_LETTERS = new TableColumns()
             .column("offset")
             .column("reason")
             .instant("died", "died_at")
@@ -69,26 +69,26 @@ final class SharedGroupCommands {
                 .lists("stream.groups", GROUPS);
         group.command("create", "Create a shared group, or change the settings of an existing one.")
                 .with(RoomCommands.ROOM, GROUP)
-                .with(Parameter.text(
+                .with(CliParameter.text(
                         "--from WHERE",
                         "from",
                         "Where a new group starts: first, last, an offset, a stream ID, or a time; default: first."))
-                .with(Parameter.time("--lease TIME", "lease_ms", "Time in which a consumer must acknowledge an event."))
-                .with(Parameter.number(
+                .with(CliParameter.time("--lease TIME", "lease_ms", "Time in which a consumer must acknowledge an event."))
+                .with(CliParameter.number(
                         "--max-deliveries N",
                         "max_deliveries",
                         "Number of deliveries after which an event becomes a dead letter; 0 for never."))
-                .with(Parameter.time(
+                .with(CliParameter.time(
                         "--backoff-min TIME",
                         "backoff_min_ms",
                         "Delay before the second delivery. It doubles with each further delivery."))
-                .with(Parameter.time("--backoff-max TIME", "backoff_max_ms", "Maximum delay before a delivery."))
-                .with(Parameter.bool(
+                .with(CliParameter.time("--backoff-max TIME", "backoff_max_ms", "Maximum delay before a delivery."))
+                .with(CliParameter.bool(
                         "--protects-events true|false",
                         "protects_events",
                         "Whether retention keeps events that the group has not acknowledged."))
-                .with(Parameter.number("--dead-max N", "dead_letters_max", "Maximum number of dead letters."))
-                .with(Parameter.number("--pending-max N", "pending_max", "Maximum number of unacknowledged events."))
+                .with(CliParameter.number("--dead-max N", "dead_letters_max", "Maximum number of dead letters."))
+                .with(CliParameter.number("--pending-max N", "pending_max", "Maximum number of unacknowledged events."))
                 .calls("stream.group_create", done("the group is there"));
         group.command("show", "Show the settings, position, consumers and statistics of a group.")
                 .with(RoomCommands.ROOM, GROUP)
@@ -102,30 +102,30 @@ final class SharedGroupCommands {
                         "receive",
                         "Receive events under a lease; then use ack, nack or reject. Exit code 1 if there is no event.")
                 .with(RoomCommands.ROOM, GROUP)
-                .with(Parameter.text("--consumer NAME", "consumer", "Name of the consumer; default: cli.")
+                .with(CliParameter.text("--consumer NAME", "consumer", "Name of the consumer; default: cli.")
                         .withDefault("cli"))
-                .with(Parameter.number("-n, --max N", "limit", "Maximum number to receive; default: 1.")
+                .with(CliParameter.number("-n, --max N", "limit", "Maximum number to receive; default: 1.")
                         .withDefault(1L))
-                .with(Invocation.WAIT)
-                .with(Parameter.time("--lease TIME", "lease_ms", "Length of the lease; default: the group's setting."))
-                .with(Parameter.flag("--no-ack", "no_ack", "Acknowledge on delivery."))
+                .with(CliInvocation.WAIT)
+                .with(CliParameter.time("--lease TIME", "lease_ms", "Length of the lease; default: the group's setting."))
+                .with(CliParameter.flag("--no-ack", "no_ack", "Acknowledge on delivery."))
                 .calls("stream.receive", SharedGroupCommands::printReceived);
         group.command("ack", "Acknowledge events.", RoomCommands.ROOM, GROUP, RECEIPTS)
                 .calls("stream.ack", batch("acknowledged"));
         group.command("nack", "Return events to the group: at once, after a delay, or after the group's backoff.")
                 .with(RoomCommands.ROOM, GROUP, RECEIPTS)
-                .with(Parameter.time("--delay TIME", "delay_ms", "Time before the next delivery."))
-                .with(Parameter.flag("--backoff", "backoff", "Wait for the group's backoff."), ERROR)
+                .with(CliParameter.time("--delay TIME", "delay_ms", "Time before the next delivery."))
+                .with(CliParameter.flag("--backoff", "backoff", "Wait for the group's backoff."), ERROR)
                 .calls("stream.nack", batch("given back"));
         group.command("reject", "Turn events into dead letters of the group.")
                 .with(RoomCommands.ROOM, GROUP, RECEIPTS, ERROR)
                 .calls("stream.reject", batch("rejected"));
         group.command("extend", "Extend leases.", RoomCommands.ROOM, GROUP, RECEIPTS)
-                .with(Parameter.time("--lease TIME", "lease_ms", "New length of the lease, starting now, such as 30s.")
+                .with(CliParameter.time("--lease TIME", "lease_ms", "New length of the lease, starting now, such as 30s.")
                         .required())
                 .calls("stream.extend", batch("extended"));
         group.command("pending", "List events that were delivered and not acknowledged.", RoomCommands.ROOM, GROUP)
-                .with(Parameter.text("--consumer NAME", "consumer", "Only events of this consumer."))
+                .with(CliParameter.text("--consumer NAME", "consumer", "Only events of this consumer."))
                 .lists("stream.pending", PENDING);
     }
 
@@ -135,26 +135,26 @@ final class SharedGroupCommands {
         dead.command("list", "List dead letters in the order of their offsets.", RoomCommands.ROOM, GROUP)
                 .lists("stream.dead", DEAD_LETTERS);
         dead.command("show", "Show the history of a dead letter. 'stream get' shows the event.")
-                .with(RoomCommands.ROOM, GROUP, Parameter.number("OFFSET", "offset", ""))
+                .with(RoomCommands.ROOM, GROUP, CliParameter.number("OFFSET", "offset", ""))
                 .calls("stream.deadget", result());
-        dead.add(new DeadLetters("stream.redrive", "stream.redrive_state", "stream.group")
+        dead.add(new DeadLetterActions("stream.redrive", "stream.redrive_state", "stream.group")
                 .redrive(
                         "Deliver dead letters again, by offset or all that match the options. Shows"
                                 + " the progress. Exit code 3 if the redrive halted because events became"
                                 + " dead letters again.",
                         List.of(RoomCommands.ROOM, GROUP),
                         OFFSETS,
-                        DeadLetters.RESUME));
+                        DeadLetterActions.RESUME));
         dead.command("stop", "Stop a running redrive.", RoomCommands.ROOM, GROUP)
                 .calls("stream.redrive_stop", done("stopped"));
         dead.command("purge", "Remove dead letters, by offset or all that match the options.", RoomCommands.ROOM, GROUP)
                 .with(OFFSETS)
-                .with(DeadLetters.FILTER)
+                .with(DeadLetterActions.FILTER)
                 .runs(SharedGroupCommands::purge);
         return dead;
     }
 
-    private static int printReceived(Invocation run, Value received) {
+    private static int printReceived(CliInvocation run, Value received) {
         List<Value> events = received.get("data").elements();
         if (!events.isEmpty() || run.output().isJson()) {
             DELIVERIES.print(run.output(), events);
@@ -162,8 +162,8 @@ final class SharedGroupCommands {
         return events.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
     }
 
-    private static int purge(Invocation run) {
-        if (run.has(OFFSETS) && DeadLetters.areFiltered(run)) {
+    private static int purge(CliInvocation run) {
+        if (run.has(OFFSETS) && DeadLetterActions.areFiltered(run)) {
             throw run.misused("use either arguments or options to select dead letters");
         }
         return count("purged", "dead letters removed").print(run, run.call("stream.purge"));

@@ -1,12 +1,12 @@
 package io.synap.cli.server;
 
-import static io.synap.cli.command.Printer.done;
+import static io.synap.cli.command.ResultPrinter.done;
 
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.HttpRequests;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
+import io.synap.cli.command.CliHttpClient;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.client.wire.Value;
 import java.util.List;
 
@@ -14,9 +14,9 @@ import java.util.List;
 public final class ClusterCommands {
     private static final List<String> COLUMNS = List.of("name", "address", "role", "answers", "behind", "version");
 
-    private static final Parameter<String> NODE = Parameter.text("NODE", "node", "The member's name, such as n1.");
-    private static final Parameter<String> TO =
-            Parameter.text("--to NAME", "to", "The voter that takes over. Default: the most up-to-date one.");
+    private static final CliParameter<String> NODE = CliParameter.text("NODE", "node", "The member's name, such as n1.");
+    private static final CliParameter<String> TO =
+            CliParameter.text("--to NAME", "to", "The voter that takes over. Default: the most up-to-date one.");
 
     private ClusterCommands() {}
 
@@ -30,7 +30,7 @@ public final class ClusterCommands {
         cluster.command(
                         "drain",
                         "Let another member lead, for example before the server of the leader is stopped for long.",
-                        Parameter.text(
+                        CliParameter.text(
                                 "[NODE]", "node", "The member's name, such as n1. Default with --to: the leader."),
                         TO)
                 .calls("cluster.drain", ClusterCommands::printDrain);
@@ -43,7 +43,7 @@ public final class ClusterCommands {
         return cluster;
     }
 
-    private static int printDrain(Invocation run, Value result) {
+    private static int printDrain(CliInvocation run, Value result) {
         String changed = run.find(TO).orElse("another member") + " leads";
         String unchanged = run.find(TO).isPresent() ? "the leader need not change" : "it does not lead";
         return done(result.get("changed").flag() ? changed : unchanged + ", so there is nothing to do")
@@ -51,8 +51,8 @@ public final class ClusterCommands {
     }
 
     /** Asks over HTTP, because a WebSocket opens only if there is a leader. */
-    private static int status(Invocation run) {
-        Value status = HttpRequests.json(run, "GET", "/api/v1/cluster", run.deadline());
+    private static int status(CliInvocation run) {
+        Value status = CliHttpClient.json(run, "GET", "/api/v1/cluster", run.deadline());
         List<Value> members = status.get("members").elements();
         boolean led = !status.get("leader").text().isEmpty();
         if (run.output().isJson()) {

@@ -2,12 +2,12 @@ package io.synap.cli.server;
 
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.HttpRequests;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
-import io.synap.cli.output.Columns;
-import io.synap.cli.output.Fields;
+import io.synap.cli.command.CliHttpClient;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
+import io.synap.cli.output.TableColumns;
+import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.wire.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -17,13 +17,13 @@ public final class PerformanceCommands {
     /** A member of a cluster answers these routes itself. */
     private static final String PATH = "/api/v1/performance";
 
-    private static final Parameter<Boolean> HTML =
-            Parameter.flag("--html", "", "Print a page of HTML instead of JSON.");
-    private static final Parameter<String> OPERATION =
-            Parameter.text("[OPERATION]", "operation", "Only this operation; default: all.");
-    private static final Parameter<String> NAME = Parameter.text("NAME", "name", "");
-    private static final Printer BASELINES = Printer.rows(
-            "baselines", new Columns().column("operation").column("mean_ms").column("source"));
+    private static final CliParameter<Boolean> HTML =
+            CliParameter.flag("--html", "", "Print a page of HTML instead of JSON.");
+    private static final CliParameter<String> OPERATION =
+            CliParameter.text("[OPERATION]", "operation", "Only this operation; default: all.");
+    private static final CliParameter<String> NAME = CliParameter.text("NAME", "name", "");
+    private static final ResultPrinter BASELINES = ResultPrinter.rows(
+            "baselines", new TableColumns().column("operation").column("mean_ms").column("source"));
 
     private PerformanceCommands() {}
 
@@ -34,16 +34,16 @@ public final class PerformanceCommands {
         all.command("report", "Print a report with the history, as JSON or HTML.", HTML)
                 .runs(run -> {
                     String path = PATH + "/report?format=" + (run.has(HTML) ? "html" : "json");
-                    return Printer.raw(
+                    return ResultPrinter.raw(
                             run,
-                            HttpRequests.text(run, "GET", path, "", run.deadline())
+                            CliHttpClient.text(run, "GET", path, "", run.deadline())
                                     .getBytes(StandardCharsets.UTF_8));
                 });
         return all.add(baselines()).add(metrics());
     }
 
-    private static int show(Invocation run) {
-        Value now = HttpRequests.json(run, "GET", PATH, run.deadline());
+    private static int show(CliInvocation run) {
+        Value now = CliHttpClient.json(run, "GET", PATH, run.deadline());
         if (run.output().isJson()) {
             run.output().result(now);
         } else {
@@ -63,7 +63,7 @@ public final class PerformanceCommands {
         return now.get("findings").elements().isEmpty() ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static void print(Invocation run, Value rows, String... columns) {
+    private static void print(CliInvocation run, Value rows, String... columns) {
         if (!rows.elements().isEmpty()) {
             run.output().rows(List.of(columns), rows.elements());
             run.output().raw(new byte[] {'\n'});
@@ -77,9 +77,9 @@ public final class PerformanceCommands {
                 .command(
                         "set",
                         "Set the usual mean duration of an operation.",
-                        Parameter.text("OPERATION", "operation", "Such as kv.get or custom.checkout_seconds."),
-                        Parameter.json("MILLISECONDS", "mean_ms", ""))
-                .calls("performance.set_baseline", Printer.done("OK"));
+                        CliParameter.text("OPERATION", "operation", "Such as kv.get or custom.checkout_seconds."),
+                        CliParameter.json("MILLISECONDS", "mean_ms", ""))
+                .calls("performance.set_baseline", ResultPrinter.done("OK"));
         baselines
                 .command(
                         "capture",
@@ -90,7 +90,7 @@ public final class PerformanceCommands {
                         BASELINES.okIf(done -> !done.get("baselines").elements().isEmpty()));
         baselines
                 .command("reset", "Remove baselines that were set or captured, and print their number.", OPERATION)
-                .calls("performance.reset_baselines", Printer.number("removed"));
+                .calls("performance.reset_baselines", ResultPrinter.number("removed"));
         return baselines;
     }
 
@@ -99,7 +99,7 @@ public final class PerformanceCommands {
         metrics.command("list", "List the series of the custom metrics.").runs(run -> {
             List<Value> rows = run.call("performance.list_metrics").get("metrics").elements().stream()
                     .flatMap(metric -> metric.get("series").elements().stream()
-                            .map(series -> new Fields()
+                            .map(series -> new OutputObjectBuilder()
                                     .value("name", metric.get("name"))
                                     .value("type", metric.get("type"))
                                     .value("labels", series.get("labels"))
@@ -113,18 +113,18 @@ public final class PerformanceCommands {
         metrics.command(
                         "record",
                         "Add to a counter, set a gauge, or count a value in a histogram.",
-                        Parameter.choice(
+                        CliParameter.choice(
                                 "TYPE", "type", "counter, gauge or histogram.", "counter", "gauge", "histogram"),
                         NAME,
-                        Parameter.json("[VALUE]", "value", "For a counter, the default is 1."),
-                        Parameter.pairs("--label NAME=VALUE", "labels", "Label of the series; can be repeated."),
-                        Parameter.text("--about TEXT", "help", "What the metric means."),
-                        Parameter.json("--buckets JSON", "buckets", "Upper bounds of a histogram, such as [0.1,1,10]."))
-                .calls("performance.record_metric", Printer.done("OK"));
+                        CliParameter.json("[VALUE]", "value", "For a counter, the default is 1."),
+                        CliParameter.pairs("--label NAME=VALUE", "labels", "Label of the series; can be repeated."),
+                        CliParameter.text("--about TEXT", "help", "What the metric means."),
+                        CliParameter.json("--buckets JSON", "buckets", "Upper bounds of a histogram, such as [0.1,1,10]."))
+                .calls("performance.record_metric", ResultPrinter.done("OK"));
         metrics.command("delete", "Delete a metric with all its series. Exit code 1 if it does not exist.", NAME)
                 .calls(
                         "performance.delete_metric",
-                        Printer.field("deleted")
+                        ResultPrinter.field("deleted")
                                 .okIf(done -> done.get("deleted").flag()));
         return metrics;
     }

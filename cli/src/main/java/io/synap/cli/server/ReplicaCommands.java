@@ -1,12 +1,12 @@
 package io.synap.cli.server;
 
-import static io.synap.cli.command.Printer.done;
+import static io.synap.cli.command.ResultPrinter.done;
 
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.output.Fields;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.wire.Value;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,9 +16,9 @@ public final class ReplicaCommands {
     private static final List<String> COLUMNS =
             List.of("server", "role", "state", "operations", "behind", "bytes", "seconds", "unsynced");
 
-    private static final Parameter<String> ADDRESS =
-            Parameter.text("HOST:PORT", "address", "The primary's host and its replication.port, such as db1:15600.");
-    private static final Parameter<Boolean> REPLACE = Parameter.flag(
+    private static final CliParameter<String> ADDRESS =
+            CliParameter.text("HOST:PORT", "address", "The primary's host and its replication.port, such as db1:15600.");
+    private static final CliParameter<Boolean> REPLACE = CliParameter.flag(
             "--replace",
             "replace",
             "Give up data of this server that has nothing in common with the primary's; it is kept in a folder.");
@@ -46,12 +46,12 @@ public final class ReplicaCommands {
         return replica;
     }
 
-    private static int list(Invocation run) {
+    private static int list(CliInvocation run) {
         Value all = run.call("replication.info");
         List<Value> links = new ArrayList<>();
         Value primary = all.get("primary");
         if (!primary.isNull()) {
-            links.add(new Fields()
+            links.add(new OutputObjectBuilder()
                     .value("server", primary.get("address"))
                     .text("role", "primary")
                     .value("state", primary.get("stage"))
@@ -62,7 +62,7 @@ public final class ReplicaCommands {
             run.output().result(all);
         } else {
             List<Value> rows = new ArrayList<>(links);
-            rows.addFirst(new Fields()
+            rows.addFirst(new OutputObjectBuilder()
                     .text("server", "this server")
                     .value("role", all.get("role"))
                     .value("operations", all.get("operations"))
@@ -80,7 +80,7 @@ public final class ReplicaCommands {
 
     private static Value replica(Value replica) {
         Value applied = replica.get("lag").get("applied");
-        return new Fields()
+        return new OutputObjectBuilder()
                 .value("server", replica.get("name"))
                 .text("role", "replica")
                 .value("state", replica.get("stage"))

@@ -1,15 +1,15 @@
 package io.synap.cli.server;
 
-import static io.synap.cli.command.Printer.done;
-import static io.synap.cli.command.Printer.result;
+import static io.synap.cli.command.ResultPrinter.done;
+import static io.synap.cli.command.ResultPrinter.result;
 
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.HttpRequests;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.command.Printer;
-import io.synap.cli.output.Fields;
+import io.synap.cli.command.CliHttpClient;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
+import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.wire.Value;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -23,20 +23,20 @@ public final class ServerCommands {
     private static final List<String> CLIENT_COLUMNS = List.of("id", "protocol", "addr", "name", "age", "idle");
     private static final Pattern SAMPLE = Pattern.compile("([a-zA-Z_:][\\w:]*)(?:\\{(.*)\\})? (\\S+)");
 
-    private static final Parameter<Long> CLIENT =
-            Parameter.number("--kill ID", "id", "Disconnect the client with this ID.");
-    private static final Parameter<String> METRIC = Parameter.text(
+    private static final CliParameter<Long> CLIENT =
+            CliParameter.number("--kill ID", "id", "Disconnect the client with this ID.");
+    private static final CliParameter<String> METRIC = CliParameter.text(
                     "[TEXT]", "", "Only metrics whose names contain TEXT.")
             .withDefault("");
-    private static final Parameter<Boolean> WITH_BUCKETS =
-            Parameter.flag("--all", "", "Include the buckets of histograms.");
-    private static final Parameter<Boolean> RAW = Parameter.flag("--raw", "", "Print the Prometheus format.");
+    private static final CliParameter<Boolean> WITH_BUCKETS =
+            CliParameter.flag("--all", "", "Include the buckets of histograms.");
+    private static final CliParameter<Boolean> RAW = CliParameter.flag("--raw", "", "Print the Prometheus format.");
 
     private ServerCommands() {}
 
     public static ClientCommand info() {
         return new ClientCommand("info", "Show information about the server, or one section of it.")
-                .with(Parameter.text("[SECTION]", "section", "A section such as memory, persistence or keyspace."))
+                .with(CliParameter.text("[SECTION]", "section", "A section such as memory, persistence or keyspace."))
                 .calls("info", result());
     }
 
@@ -45,7 +45,7 @@ public final class ServerCommands {
                         "health",
                         "Check the health of the server. Exit code 1 if it is not ready, 4 if it cannot be reached.")
                 .runs(run -> result().okIf(health -> health.get("ready").flag())
-                        .print(run, HttpRequests.json(run, "GET", "/health", run.deadline())));
+                        .print(run, CliHttpClient.json(run, "GET", "/health", run.deadline())));
     }
 
     public static ClientCommand metrics() {
@@ -67,11 +67,11 @@ public final class ServerCommands {
                 .runs(run -> done(result -> result.get("message").text())
                         .print(
                                 run,
-                                HttpRequests.json(run, "POST", "/api/v1/snapshot", run.deadlineOr(SNAPSHOT_DEADLINE))));
+                                CliHttpClient.json(run, "POST", "/api/v1/snapshot", run.deadlineOr(SNAPSHOT_DEADLINE))));
     }
 
     /** Columns that are empty for all clients are left out. */
-    private static int printClients(Invocation run, List<Value> clients) {
+    private static int printClients(CliInvocation run, List<Value> clients) {
         List<String> columns = CLIENT_COLUMNS.stream()
                 .filter(column ->
                         clients.stream().anyMatch(client -> !client.get(column).isNull()))
@@ -80,10 +80,10 @@ public final class ServerCommands {
         return ExitCodes.OK;
     }
 
-    private static int printMetrics(Invocation run) {
-        String text = HttpRequests.text(run, "GET", "/metrics", "", run.deadline());
+    private static int printMetrics(CliInvocation run) {
+        String text = CliHttpClient.text(run, "GET", "/metrics", "", run.deadline());
         if (run.has(RAW)) {
-            return Printer.raw(run, text.getBytes(StandardCharsets.UTF_8));
+            return ResultPrinter.raw(run, text.getBytes(StandardCharsets.UTF_8));
         }
         String wanted = run.get(METRIC);
         List<Value> rows = text.lines()
@@ -99,7 +99,7 @@ public final class ServerCommands {
 
     private static Value row(Matcher sample) {
         String labels = sample.group(2) == null ? "" : sample.group(2);
-        return new Fields()
+        return new OutputObjectBuilder()
                 .text("name", sample.group(1))
                 .text("labels", labels)
                 .value("value", number(sample.group(3)))

@@ -1,13 +1,13 @@
 package io.synap.cli.server;
 
-import static io.synap.cli.command.Printer.done;
+import static io.synap.cli.command.ResultPrinter.done;
 
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.HttpRequests;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.output.Fields;
+import io.synap.cli.command.CliHttpClient;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.error.RejectedException;
 import io.synap.client.wire.Value;
 import java.time.Duration;
@@ -25,15 +25,15 @@ final class ShardCommands {
     /** A move takes as long as the copy of a shard. */
     private static final Duration MOVE_TIME_MAX = Duration.ofHours(1);
 
-    private static final Parameter<String> NODES =
-            Parameter.text("NODES", "nodes", "Its members as in cluster.nodes, such as m1@db4:15700,m2@db5:15700.");
-    private static final Parameter<Long> GROUP = Parameter.number("GROUP", "group", "The number of the group.");
-    private static final Parameter<Long> SHARD = Parameter.number("SHARD", "shard", "0 to 63; a slot divided by 256.");
-    private static final Parameter<List<Long>> WITHOUT =
-            Parameter.numbers("--without GROUP", "", "Move all shards away from this group.");
+    private static final CliParameter<String> NODES =
+            CliParameter.text("NODES", "nodes", "Its members as in cluster.nodes, such as m1@db4:15700,m2@db5:15700.");
+    private static final CliParameter<Long> GROUP = CliParameter.number("GROUP", "group", "The number of the group.");
+    private static final CliParameter<Long> SHARD = CliParameter.number("SHARD", "shard", "0 to 63; a slot divided by 256.");
+    private static final CliParameter<List<Long>> WITHOUT =
+            CliParameter.numbers("--without GROUP", "", "Move all shards away from this group.");
 
-    private static final Parameter<List<Long>> LOST =
-            Parameter.numbers("--lost GROUP", "lost", "A group that will not run again.");
+    private static final CliParameter<List<Long>> LOST =
+            CliParameter.numbers("--lost GROUP", "lost", "A group that will not run again.");
 
     private ShardCommands() {}
 
@@ -65,13 +65,13 @@ final class ShardCommands {
     }
 
     /** Asks over HTTP, because a WebSocket opens only if there is a leader. */
-    private static List<Value> groups(Invocation run) {
-        return HttpRequests.json(run, "GET", "/api/v1/cluster/groups", run.deadline())
+    private static List<Value> groups(CliInvocation run) {
+        return CliHttpClient.json(run, "GET", "/api/v1/cluster/groups", run.deadline())
                 .get("groups")
                 .elements();
     }
 
-    private static int list(Invocation run) {
+    private static int list(CliInvocation run) {
         List<Value> groups = groups(run);
         run.output()
                 .rows(
@@ -85,7 +85,7 @@ final class ShardCommands {
     }
 
     private static Value row(Value group) {
-        return new Fields()
+        return new OutputObjectBuilder()
                 .value("group", group.get("group"))
                 .value("leader", group.get("leader"))
                 .value("shards", new Value.Whole(group.get("shards").elements().size()))
@@ -99,19 +99,19 @@ final class ShardCommands {
                 .make();
     }
 
-    private static int move(Invocation run) {
+    private static int move(CliInvocation run) {
         Value result = move(run, run.get(SHARD), run.get(GROUP));
         run.output().done(result, result.get("changed").flag() ? "the shard has moved" : "the group has it already");
         return ExitCodes.OK;
     }
 
     /** Over HTTP too, which is not interrupted when the leader of the server's group changes. */
-    private static Value move(Invocation run, long shard, long group) {
+    private static Value move(CliInvocation run, long shard, long group) {
         String body = "{\"shard\":" + shard + ",\"group\":" + group + "}";
-        return HttpRequests.json(run, "POST", "/api/v1/cluster/move", body, run.deadlineOr(MOVE_TIME_MAX));
+        return CliHttpClient.json(run, "POST", "/api/v1/cluster/move", body, run.deadlineOr(MOVE_TIME_MAX));
     }
 
-    private static int rebalance(Invocation run) {
+    private static int rebalance(CliInvocation run) {
         Map<Integer, List<Integer>> shards = new TreeMap<>();
         for (Value group : groups(run)) {
             int number = (int) group.get("group").integer();
@@ -130,10 +130,10 @@ final class ShardCommands {
         if (!shards.keySet().containsAll(emptied) || emptied.containsAll(shards.keySet())) {
             throw run.misused("--without names some of the groups " + shards.keySet() + ", but not all");
         }
-        Rebalancing plan = new Rebalancing(shards, emptied);
+        ShardRebalancePlanner plan = new ShardRebalancePlanner(shards, emptied);
         int moved = 0;
-        for (Optional<Rebalancing.Move> next = plan.next(); next.isPresent(); next = plan.next()) {
-            Rebalancing.Move move = next.get();
+        for (Optional<ShardRebalancePlanner.Move> next = plan.next(); next.isPresent(); next = plan.next()) {
+            ShardRebalancePlanner.Move move = next.get();
             try {
                 var _ = move(run, move.shard(), move.to());
                 plan.done(move);
@@ -144,7 +144,7 @@ final class ShardCommands {
                 run.output().note(String.valueOf(stays.getMessage()));
             }
         }
-        Value result = new Fields()
+        Value result = new OutputObjectBuilder()
                 .value("moved", new Value.Whole(moved))
                 .value("even", new Value.Flag(plan.isEven()))
                 .make();

@@ -1,8 +1,8 @@
 package io.synap.cli.shell;
 
-import io.synap.cli.command.Connections;
+import io.synap.cli.command.ClientConnectionCache;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.output.Output;
+import io.synap.cli.output.CliOutput;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -25,10 +25,10 @@ final class InteractiveShell {
 
     private final Terminal terminal;
     private final CommandLine commands;
-    private final Connections connections;
+    private final ClientConnectionCache connections;
     private final Path historyFile;
 
-    InteractiveShell(Terminal terminal, CommandLine commands, Connections connections, Path historyFile) {
+    InteractiveShell(Terminal terminal, CommandLine commands, ClientConnectionCache connections, Path historyFile) {
         this.terminal = terminal;
         this.commands = commands;
         this.connections = connections;
@@ -36,7 +36,7 @@ final class InteractiveShell {
     }
 
     /** Reads and runs lines until the user ends the shell. Returns the last exit code. */
-    int run(Output output, String server) {
+    int run(CliOutput output, String server) {
         restrictToOwner(historyFile);
         LineReader reader = reader();
         output.note("Tab completes, help explains, Ctrl-D ends.");
@@ -82,7 +82,7 @@ final class InteractiveShell {
             case OPEN -> AttributedStyle.DEFAULT.foreground(AttributedStyle.GREEN);
             case LOST -> AttributedStyle.DEFAULT.foreground(AttributedStyle.RED);
         };
-        String mark = connections.state() == Connections.State.LOST ? " (not connected)" : "";
+        String mark = connections.state() == ClientConnectionCache.State.LOST ? " (not connected)" : "";
         return new AttributedStringBuilder()
                 .style(style)
                 .append("synap ")

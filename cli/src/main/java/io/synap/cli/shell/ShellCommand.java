@@ -4,8 +4,8 @@ import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.InputEncoding;
-import io.synap.cli.command.InputLines;
-import io.synap.cli.command.Invocation;
+import io.synap.cli.command.InputLineReader;
+import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.TerminalInfo;
 import java.io.IOException;
 import java.io.InputStream;
@@ -41,9 +41,9 @@ public final class ShellCommand {
                 });
     }
 
-    private static int script(Invocation run, Function<CommandContext, CommandLine> commands) {
+    private static int script(CliInvocation run, Function<CommandContext, CommandLine> commands) {
         CommandLine line = commands.apply(contextWithin(run, run.context().terminal()));
-        InputLines lines = new InputLines(run.context().in(), InputEncoding.of(run));
+        InputLineReader lines = new InputLineReader(run.context().in(), InputEncoding.of(run));
         Parser parser = ShellLine.parser();
         int result = ExitCodes.OK;
         StringBuilder pending = new StringBuilder();
@@ -69,7 +69,7 @@ public final class ShellCommand {
         return result;
     }
 
-    private static int interactive(Invocation run, Function<CommandContext, CommandLine> commands) throws IOException {
+    private static int interactive(CliInvocation run, Function<CommandContext, CommandLine> commands) throws IOException {
         try (Terminal terminal =
                 TerminalBuilder.builder().name("synap").system(true).dumb(true).build()) {
             CommandContext context = contextWithin(run, new TerminalInfo(false, true, true, terminal::getWidth));
@@ -81,7 +81,7 @@ public final class ShellCommand {
     }
 
     /** Commands in the shell use the same servers, login and certificates, and cannot read the input of the shell. */
-    private static CommandContext contextWithin(Invocation run, TerminalInfo terminal) {
+    private static CommandContext contextWithin(CliInvocation run, TerminalInfo terminal) {
         CommandContext context = run.context();
         Map<String, String> environment = new HashMap<>(context.environment());
         environment.put("SYNAP_SERVER", String.join(",", run.servers()));

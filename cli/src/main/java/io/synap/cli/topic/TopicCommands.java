@@ -1,32 +1,32 @@
 package io.synap.cli.topic;
 
-import static io.synap.cli.command.Printer.done;
-import static io.synap.cli.command.Printer.result;
-import static io.synap.cli.command.Printer.rows;
+import static io.synap.cli.command.ResultPrinter.done;
+import static io.synap.cli.command.ResultPrinter.result;
+import static io.synap.cli.command.ResultPrinter.rows;
 
 import io.synap.cli.command.BatchOptions;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Pages;
-import io.synap.cli.command.Parameter;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.ListPaginator;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.event.EventParameters;
-import io.synap.cli.event.Events;
-import io.synap.cli.output.Columns;
-import io.synap.cli.output.PlainText;
+import io.synap.cli.event.EventFormatter;
+import io.synap.cli.output.TableColumns;
+import io.synap.cli.output.PlainTextFormatter;
 import io.synap.client.wire.Value;
 import java.util.List;
 
 /** The commands on topics. Stateless. */
 public final class TopicCommands {
-    private static final Parameter<String> TOPIC = Parameter.text("TOPIC", "topic", "");
-    private static final Parameter<String> DATA =
-            Parameter.content("[DATA]", "data", "Text or JSON, - for standard input, or @FILE for a file.");
-    private static final Parameter<Long> LIMIT = Parameter.number(
+    private static final CliParameter<String> TOPIC = CliParameter.text("TOPIC", "topic", "");
+    private static final CliParameter<String> DATA =
+            CliParameter.content("[DATA]", "data", "Text or JSON, - for standard input, or @FILE for a file.");
+    private static final CliParameter<Long> LIMIT = CliParameter.number(
                     "-n, --limit N", "limit", "Maximum number of events, up to 1000; default: 100.")
             .withDefault(100L);
 
-    private static final Columns PARTITIONS = new Columns()
+    private static final TableColumns PARTITIONS = new TableColumns()
             .column("partition", "partition_id")
             .column("room")
             .column("events", "message_count")
@@ -39,7 +39,7 @@ public final class TopicCommands {
     public static CommandGroup group() {
         CommandGroup topic = new CommandGroup("topic", "Publish and read events of topics, which have partitions.");
         topic.command("create", "Create a topic.", TOPIC)
-                .with(Parameter.number("-p, --partitions N", "num_partitions", "Number of partitions; default: 3."))
+                .with(CliParameter.number("-p, --partitions N", "num_partitions", "Number of partitions; default: 3."))
                 .with(EventParameters.RETENTION)
                 .calls(
                         "topic.create",
@@ -47,7 +47,7 @@ public final class TopicCommands {
                                 "created with " + created.get("num_partitions").integer() + " partitions"));
         addEvents(topic);
         topic.command("list", "List the names of all topics.")
-                .runs(run -> result().print(run, new Value.Sequence(Pages.names(run, "topic.list", "topics"))));
+                .runs(run -> result().print(run, new Value.Sequence(ListPaginator.names(run, "topic.list", "topics"))));
         topic.command("stats", "Show the statistics of the partitions of a topic.", TOPIC)
                 .calls(
                         "topic.stats",
@@ -65,7 +65,7 @@ public final class TopicCommands {
                         "Publish an event to the partition of its key, or with --batch or --lines the lines of"
                                 + " standard input.")
                 .with(TOPIC, DATA)
-                .with(Parameter.number(
+                .with(CliParameter.number(
                         "-p, --partition N", "partition_id", "Publish to this partition instead of that of the key."))
                 .with(EventParameters.EVENT)
                 .with(BatchOptions.PARAMETERS)
@@ -76,22 +76,22 @@ public final class TopicCommands {
                         "Options are defaults for fields that a line does not have."))
                 .runs(TopicCommands::publish);
         topic.command("read", "Print events of a partition. Exit code 1 if there is none.", TOPIC)
-                .with(Parameter.number("PARTITION", "partition_id", ""))
-                .with(Parameter.number("--from OFFSET", "from_offset", "Offset to start at; default: the first."))
-                .with(LIMIT, Invocation.WAIT)
+                .with(CliParameter.number("PARTITION", "partition_id", ""))
+                .with(CliParameter.number("--from OFFSET", "from_offset", "Offset to start at; default: the first."))
+                .with(LIMIT, CliInvocation.WAIT)
                 .calls("topic.consume", TopicCommands::printPage);
         topic.command("tail", "Print events of all partitions as they arrive, until interrupted.", TOPIC)
-                .with(Parameter.numbers("-p, --partition N", "partitions", "Only this partition; can be repeated."))
+                .with(CliParameter.numbers("-p, --partition N", "partitions", "Only this partition; can be repeated."))
                 .with(EventParameters.START)
                 .follows(
                         "topic.subscribe",
                         "following the topic; Ctrl-C ends it",
                         (style, event) ->
-                                PlainText.escaped(event.get("room").textIfAny().orElse(""), false) + "  "
-                                        + Events.describe(style, event));
+                                PlainTextFormatter.escaped(event.get("room").textIfAny().orElse(""), false) + "  "
+                                        + EventFormatter.describe(style, event));
     }
 
-    private static int publish(Invocation run) {
+    private static int publish(CliInvocation run) {
         if (BatchOptions.isUsed(run)) {
             if (run.has(DATA)) {
                 throw run.misused("use either DATA or one of --batch and --lines");
@@ -103,11 +103,11 @@ public final class TopicCommands {
                 .print(run, run.call("topic.publish"));
     }
 
-    private static int printPage(Invocation run, Value page) {
+    private static int printPage(CliInvocation run, Value page) {
         List<Value> events =
-                page.get("events").elements().stream().map(Events::readable).toList();
+                page.get("events").elements().stream().map(EventFormatter::readable).toList();
         if (!events.isEmpty() || run.output().isJson()) {
-            Events.columns().print(run.output(), events);
+            EventFormatter.columns().print(run.output(), events);
         }
         if (events.size() == run.get(LIMIT)) {
             run.output().note("it goes on --from " + page.get("next_offset").integer());

@@ -2,10 +2,10 @@ package io.synap.cli.trace;
 
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.Invocation;
-import io.synap.cli.command.Parameter;
-import io.synap.cli.output.Columns;
-import io.synap.cli.output.Output;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.output.TableColumns;
+import io.synap.cli.output.CliOutput;
 import io.synap.client.wire.Value;
 import java.util.List;
 import java.util.Locale;
@@ -21,15 +21,15 @@ public final class TraceCommand {
                         "trace",
                         "Show the events, messages, jobs, requests and logs of a chain. Exit code 1 if there are none.")
                 .with(
-                        Parameter.text("ID", "correlation_id", "A correlation id, a trace id or the id of a request."),
-                        Parameter.text("--project ID", "project", "Only the requests and logs of this project."),
-                        Parameter.number("--limit COUNT", "limit", "Most nodes of each kind."),
-                        Parameter.time("--search-time TIME", "timeout_ms", "Time for the search in each source."))
+                        CliParameter.text("ID", "correlation_id", "A correlation id, a trace id or the id of a request."),
+                        CliParameter.text("--project ID", "project", "Only the requests and logs of this project."),
+                        CliParameter.number("--limit COUNT", "limit", "Most nodes of each kind."),
+                        CliParameter.time("--search-time TIME", "timeout_ms", "Time for the search in each source."))
                 .calls("trace.get", TraceCommand::print);
     }
 
-    private static int print(Invocation run, Value trace) {
-        Output output = run.output();
+    private static int print(CliInvocation run, Value trace) {
+        CliOutput output = run.output();
         List<Value> roots = trace.get("nodes").elements();
         if (output.isJson()) {
             output.result(trace);
@@ -37,7 +37,7 @@ public final class TraceCommand {
             output.note("nothing was found");
         } else {
             long start = roots.getFirst().get("time_ms").integer();
-            output.event(trace, trace.get("correlation_id").text() + "  " + Columns.timestamp(start));
+            output.event(trace, trace.get("correlation_id").text() + "  " + TableColumns.timestamp(start));
             print(output, roots, "", start);
             output.flush();
         }
@@ -49,7 +49,7 @@ public final class TraceCommand {
         return roots.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
     }
 
-    private static void print(Output output, List<Value> nodes, String indent, long start) {
+    private static void print(CliOutput output, List<Value> nodes, String indent, long start) {
         for (int i = 0; i < nodes.size(); i++) {
             Value node = nodes.get(i);
             boolean isLast = i == nodes.size() - 1;

@@ -3,9 +3,9 @@ package io.synap.cli.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.cli.output.Output;
+import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.OutputFormat;
-import io.synap.cli.output.Style;
+import io.synap.cli.output.AnsiStyle;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
@@ -31,10 +31,10 @@ class BatchOptionsTest {
     }
 
     private long send(BatchOptions options, String in) {
-        Output output = new Output(
+        CliOutput output = new CliOutput(
                 OutputStream.nullOutputStream(),
                 err,
-                new Output.Settings(OutputFormat.TABLE, Style.PLAIN, Style.PLAIN, 0, false, false, false));
+                new CliOutput.Settings(OutputFormat.TABLE, AnsiStyle.PLAIN, AnsiStyle.PLAIN, 0, false, false, false));
         return options.send(
                 new ByteArrayInputStream(in.getBytes(StandardCharsets.UTF_8)),
                 output,
@@ -78,7 +78,7 @@ class BatchOptionsTest {
 
     @Test
     void fieldsOfALineOverrideTheDefaults() {
-        RequestBuilder line = JsonObjects.members("{\"priority\":9}".getBytes(StandardCharsets.UTF_8), "line 1");
+        RequestBuilder line = JsonRequestConverter.members("{\"priority\":9}".getBytes(StandardCharsets.UTF_8), "line 1");
         int before = line.make().size();
         line.number("priority", 3);
         assertThat(line.make().size()).isEqualTo(before);

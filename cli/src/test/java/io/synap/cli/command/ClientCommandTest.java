@@ -13,14 +13,14 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 class ClientCommandTest {
-    private static final Parameter<String> NAME = Parameter.text("NAME", "name", "");
-    private static final Parameter<List<String>> KEYS = Parameter.texts("[KEY...]", "keys", "");
-    private static final Parameter<Long> LIMIT =
-            Parameter.number("-n, --limit N", "limit", "").withDefault(10L);
-    private static final Parameter<Boolean> RAW = Parameter.flag("--raw", "raw", "");
-    private static final Parameter<Long> COUNT = Parameter.number("--count N", "count", "");
-    private static final Parameter<Long> BYTES = Parameter.size("--bytes N", "inner.bytes", "");
-    private static final Parameter<String> ORDER = Parameter.choice("--order WHAT", "order", "", "oldest_first", "any");
+    private static final CliParameter<String> NAME = CliParameter.text("NAME", "name", "");
+    private static final CliParameter<List<String>> KEYS = CliParameter.texts("[KEY...]", "keys", "");
+    private static final CliParameter<Long> LIMIT =
+            CliParameter.number("-n, --limit N", "limit", "").withDefault(10L);
+    private static final CliParameter<Boolean> RAW = CliParameter.flag("--raw", "raw", "");
+    private static final CliParameter<Long> COUNT = CliParameter.number("--count N", "count", "");
+    private static final CliParameter<Long> BYTES = CliParameter.size("--bytes N", "inner.bytes", "");
+    private static final CliParameter<String> ORDER = CliParameter.choice("--order WHAT", "order", "", "oldest_first", "any");
 
     private final List<String> runs = new ArrayList<>();
 
@@ -31,7 +31,7 @@ class ClientCommandTest {
                 OutputStream.nullOutputStream(),
                 TerminalInfo.NONE,
                 Map.of(),
-                new Connections());
+                new ClientConnectionCache());
         return new CommandLine(command.toSpec(context, List.of()));
     }
 

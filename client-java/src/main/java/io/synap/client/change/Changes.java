@@ -77,6 +77,6 @@ public final class Changes {
                 options.arguments(),
                 LivePublisher.BUFFER_EVENTS,
                 options.cursor(),
-                new ChangeItems());
+                new ChangeEventDecoder());
     }
 }

@@ -17,36 +17,36 @@ public final class Bitmaps {
     private static final Command BITPOS = Command.repeatable("bitmap.bitpos");
     private static final Command BITOP = Command.inSession("bitmap.bitop");
 
-    private final Calls<byte[]> calls;
+    private final CollectionCommandSender<byte[]> calls;
 
     public Bitmaps(Caller caller) {
-        calls = new Calls<>(caller, Codec.bytes());
+        calls = new CollectionCommandSender<>(caller, Codec.bytes());
     }
 
     /** Returns the earlier value. */
     public CompletionStage<Boolean> set(String key, long offset, boolean value) {
         return calls.call(
                 SETBIT,
-                Calls.key(key).integer("offset", offset).integer("value", value ? 1 : 0),
+                CollectionCommandSender.key(key).integer("offset", offset).integer("value", value ? 1 : 0),
                 result -> result.get("old_value").integer() == 1);
     }
 
     public CompletionStage<Boolean> get(String key, long offset) {
         return calls.call(
                 GETBIT,
-                Calls.key(key).integer("offset", offset),
+                CollectionCommandSender.key(key).integer("offset", offset),
                 result -> result.get("value").integer() == 1);
     }
 
     /** The number of bits that are set. */
     public CompletionStage<Long> count(String key) {
         return calls.call(
-                BITCOUNT, Calls.key(key), result -> result.get("count").integer());
+                BITCOUNT, CollectionCommandSender.key(key), result -> result.get("count").integer());
     }
 
     /** The offset of the first bit with this value. */
     public CompletionStage<OptionalLong> first(String key, boolean value) {
-        return calls.call(BITPOS, Calls.key(key).integer("value", value ? 1 : 0), result -> {
+        return calls.call(BITPOS, CollectionCommandSender.key(key).integer("value", value ? 1 : 0), result -> {
             Value position = result.get("position");
             return position.isNull() ? OptionalLong.empty() : OptionalLong.of(position.integer());
         });

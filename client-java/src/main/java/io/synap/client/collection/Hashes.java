@@ -23,17 +23,17 @@ public final class Hashes<V> {
     private static final Command PEXPIRE = Command.inSession("hash.pexpire");
     private static final Command LEN = Command.repeatable("hash.len");
 
-    private final Calls<V> calls;
+    private final CollectionCommandSender<V> calls;
 
     public Hashes(Caller caller, Codec<V> codec) {
-        calls = new Calls<>(caller, codec);
+        calls = new CollectionCommandSender<>(caller, codec);
     }
 
     /** Returns whether the field was created. */
     public CompletionStage<Boolean> put(String key, String field, V value) {
         return calls.call(
                 SET,
-                Calls.key(key).text("field", field).bytes("value", calls.encode(value)),
+                CollectionCommandSender.key(key).text("field", field).bytes("value", calls.encode(value)),
                 result -> result.get("created").flag());
     }
 
@@ -41,7 +41,7 @@ public final class Hashes<V> {
     public CompletionStage<Boolean> putIfAbsent(String key, String field, V value) {
         return calls.call(
                 SETNX,
-                Calls.key(key).text("field", field).bytes("value", calls.encode(value)),
+                CollectionCommandSender.key(key).text("field", field).bytes("value", calls.encode(value)),
                 result -> result.get("created").flag());
     }
 
@@ -49,29 +49,29 @@ public final class Hashes<V> {
     public CompletionStage<Long> putAll(String key, Map<String, ? extends V> fields) {
         return calls.call(
                 MSET,
-                Calls.key(key).objects("fields", calls.pairs(fields)),
+                CollectionCommandSender.key(key).objects("fields", calls.pairs(fields)),
                 result -> result.get("added").integer());
     }
 
     public CompletionStage<Optional<V>> get(String key, String field) {
-        return calls.call(GET, Calls.key(key).text("field", field), result -> calls.decodeIfAny(result.get("value")));
+        return calls.call(GET, CollectionCommandSender.key(key).text("field", field), result -> calls.decodeIfAny(result.get("value")));
     }
 
     /** Those of the fields that exist. */
     public CompletionStage<Map<String, V>> get(String key, Collection<String> fields) {
-        return calls.call(MGET, Calls.key(key).texts("fields", fields), result -> calls.fields(result.get("values")));
+        return calls.call(MGET, CollectionCommandSender.key(key).texts("fields", fields), result -> calls.fields(result.get("values")));
     }
 
     /** All fields whose names are text; empty if the key does not exist. */
     public CompletionStage<Map<String, V>> getAll(String key) {
-        return calls.call(GETALL, Calls.key(key), result -> calls.fields(result.get("fields")));
+        return calls.call(GETALL, CollectionCommandSender.key(key), result -> calls.fields(result.get("fields")));
     }
 
     /** Returns how many of the fields existed. */
     public CompletionStage<Long> remove(String key, Collection<String> fields) {
         return calls.call(
                 DEL,
-                Calls.key(key).texts("fields", fields),
+                CollectionCommandSender.key(key).texts("fields", fields),
                 result -> result.get("deleted").integer());
     }
 
@@ -79,7 +79,7 @@ public final class Hashes<V> {
     public CompletionStage<Long> increment(String key, String field, long amount) {
         return calls.call(
                 INCRBY,
-                Calls.key(key).text("field", field).integer("increment", amount),
+                CollectionCommandSender.key(key).text("field", field).integer("increment", amount),
                 result -> result.get("value").integer());
     }
 
@@ -87,11 +87,11 @@ public final class Hashes<V> {
     public CompletionStage<Boolean> expire(String key, String field, Duration ttl) {
         return calls.call(
                 PEXPIRE,
-                Calls.key(key).texts("fields", List.of(field)).integer("ttl_ms", ttl.toMillis()),
+                CollectionCommandSender.key(key).texts("fields", List.of(field)).integer("ttl_ms", ttl.toMillis()),
                 result -> result.get("results").elements().getFirst().integer() > 0);
     }
 
     public CompletionStage<Long> size(String key) {
-        return calls.call(LEN, Calls.key(key), result -> result.get("length").integer());
+        return calls.call(LEN, CollectionCommandSender.key(key), result -> result.get("length").integer());
     }
 }

@@ -13,22 +13,22 @@ public final class HyperLogLogs<V> {
     private static final Command PFCOUNT = Command.repeatable("hyperloglog.pfcount");
     private static final Command PFMERGE = Command.inSession("hyperloglog.pfmerge");
 
-    private final Calls<V> calls;
+    private final CollectionCommandSender<V> calls;
 
     public HyperLogLogs(Caller caller, Codec<V> codec) {
-        calls = new Calls<>(caller, codec);
+        calls = new CollectionCommandSender<>(caller, codec);
     }
 
     /** Returns whether the estimate may have changed. */
     public CompletionStage<Boolean> add(String key, Collection<? extends V> elements) {
         return calls.call(
                 PFADD,
-                Calls.key(key).bytesList("elements", calls.encodeAll(elements)),
+                CollectionCommandSender.key(key).bytesList("elements", calls.encodeAll(elements)),
                 result -> result.get("added").integer() > 0);
     }
 
     public CompletionStage<Long> count(String key) {
-        return calls.call(PFCOUNT, Calls.key(key), result -> result.get("count").integer());
+        return calls.call(PFCOUNT, CollectionCommandSender.key(key), result -> result.get("count").integer());
     }
 
     /** Adds the elements of the sources to the destination, and returns its estimate. */

@@ -23,17 +23,17 @@ public final class Lists<V> {
     private static final Command REM = Command.inSession("list.rem");
     private static final Command LEN = Command.repeatable("list.len");
 
-    private final Calls<V> calls;
+    private final CollectionCommandSender<V> calls;
 
     public Lists(Caller caller, Codec<V> codec) {
-        calls = new Calls<>(caller, codec);
+        calls = new CollectionCommandSender<>(caller, codec);
     }
 
     /** Adds each item at the start, and returns the length. */
     public CompletionStage<Long> addFirst(String key, Collection<? extends V> items) {
         return calls.call(
                 LPUSH,
-                Calls.key(key).bytesList("values", calls.encodeAll(items)),
+                CollectionCommandSender.key(key).bytesList("values", calls.encodeAll(items)),
                 result -> result.get("length").integer());
     }
 
@@ -41,20 +41,20 @@ public final class Lists<V> {
     public CompletionStage<Long> addLast(String key, Collection<? extends V> items) {
         return calls.call(
                 RPUSH,
-                Calls.key(key).bytesList("values", calls.encodeAll(items)),
+                CollectionCommandSender.key(key).bytesList("values", calls.encodeAll(items)),
                 result -> result.get("length").integer());
     }
 
     /** Removes and returns at most this many items. */
     public CompletionStage<List<V>> removeFirst(String key, int count) {
         return calls.call(
-                LPOP, Calls.key(key).integer("count", count), result -> calls.decodeAll(result.get("values")));
+                LPOP, CollectionCommandSender.key(key).integer("count", count), result -> calls.decodeAll(result.get("values")));
     }
 
     /** Removes and returns at most this many items. */
     public CompletionStage<List<V>> removeLast(String key, int count) {
         return calls.call(
-                RPOP, Calls.key(key).integer("count", count), result -> calls.decodeAll(result.get("values")));
+                RPOP, CollectionCommandSender.key(key).integer("count", count), result -> calls.decodeAll(result.get("values")));
     }
 
     /** Removes and returns the first item. Waits for one if the list is empty. */
@@ -79,7 +79,7 @@ public final class Lists<V> {
     public CompletionStage<List<V>> range(String key, long start, long stop) {
         return calls.call(
                 RANGE,
-                Calls.key(key).integer("start", start).integer("stop", stop),
+                CollectionCommandSender.key(key).integer("start", start).integer("stop", stop),
                 result -> calls.decodeAll(result.get("values")));
     }
 
@@ -87,7 +87,7 @@ public final class Lists<V> {
     public CompletionStage<Boolean> trim(String key, long start, long stop) {
         return calls.call(
                 TRIM,
-                Calls.key(key).integer("start", start).integer("stop", stop),
+                CollectionCommandSender.key(key).integer("start", start).integer("stop", stop),
                 result -> result.get("success").flag());
     }
 
@@ -95,11 +95,11 @@ public final class Lists<V> {
     public CompletionStage<Long> remove(String key, V item) {
         return calls.call(
                 REM,
-                Calls.key(key).bytes("value", calls.encode(item)),
+                CollectionCommandSender.key(key).bytes("value", calls.encode(item)),
                 result -> result.get("removed").integer());
     }
 
     public CompletionStage<Long> size(String key) {
-        return calls.call(LEN, Calls.key(key), result -> result.get("length").integer());
+        return calls.call(LEN, CollectionCommandSender.key(key), result -> result.get("length").integer());
     }
 }

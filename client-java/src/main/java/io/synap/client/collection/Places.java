@@ -23,10 +23,10 @@ public final class Places<V> {
     /** A member that a search has found, with its distance from the center. */
     public record Found<V>(V member, Position position, double meters) {}
 
-    private final Calls<V> calls;
+    private final CollectionCommandSender<V> calls;
 
     public Places(Caller caller, Codec<V> codec) {
-        calls = new Calls<>(caller, codec);
+        calls = new CollectionCommandSender<>(caller, codec);
     }
 
     /** Adds or moves a member. Returns whether it was added. */
@@ -37,12 +37,12 @@ public final class Places<V> {
                 .fraction("lat", position.latitude());
         return calls.call(
                 GEOADD,
-                Calls.key(key).objects("locations", List.of(location)),
+                CollectionCommandSender.key(key).objects("locations", List.of(location)),
                 result -> result.get("added").integer() > 0);
     }
 
     public CompletionStage<Optional<Position>> position(String key, V member) {
-        return calls.call(GEOPOS, Calls.key(key).bytesList("members", List.of(calls.encode(member))), result -> {
+        return calls.call(GEOPOS, CollectionCommandSender.key(key).bytesList("members", List.of(calls.encode(member))), result -> {
             Value point = result.get("coordinates").elements().getFirst();
             return point.isNull() ? Optional.empty() : Optional.of(positionOf(point));
         });
@@ -52,13 +52,13 @@ public final class Places<V> {
     public CompletionStage<OptionalDouble> distance(String key, V one, V other) {
         return calls.call(
                 GEODIST,
-                Calls.key(key).bytes("member1", calls.encode(one)).bytes("member2", calls.encode(other)),
-                result -> Calls.scoreIfAny(result.get("distance")));
+                CollectionCommandSender.key(key).bytes("member1", calls.encode(one)).bytes("member2", calls.encode(other)),
+                result -> CollectionCommandSender.scoreIfAny(result.get("distance")));
     }
 
     /** At most this many members within a radius, the nearest first. */
     public CompletionStage<List<Found<V>>> near(String key, Position center, double meters, int count) {
-        Arguments search = Calls.key(key)
+        Arguments search = CollectionCommandSender.key(key)
                 .fraction("center_lon", center.longitude())
                 .fraction("center_lat", center.latitude())
                 .fraction("radius", meters)

@@ -14,10 +14,10 @@ public final class RedisCalls {
     private static final Command CALL_RO = Command.repeatable("redis.call_ro");
     private static final Command EVAL = Command.inSession("script.eval");
 
-    private final Calls<String> calls;
+    private final CollectionCommandSender<String> calls;
 
     public RedisCalls(Caller caller) {
-        calls = new Calls<>(caller, Codec.text());
+        calls = new CollectionCommandSender<>(caller, Codec.text());
     }
 
     /** Executes a command, such as {@code call("PFADD", "visitors", "ann")}, and returns its reply. */

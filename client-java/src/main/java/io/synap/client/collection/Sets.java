@@ -20,17 +20,17 @@ public final class Sets<V> {
     private static final Command DIFF = Command.repeatable("set.diff");
     private static final Command CARD = Command.repeatable("set.card");
 
-    private final Calls<V> calls;
+    private final CollectionCommandSender<V> calls;
 
     public Sets(Caller caller, Codec<V> codec) {
-        calls = new Calls<>(caller, codec);
+        calls = new CollectionCommandSender<>(caller, codec);
     }
 
     /** Returns how many were added. */
     public CompletionStage<Long> add(String key, Collection<? extends V> members) {
         return calls.call(
                 ADD,
-                Calls.key(key).bytesList("members", calls.encodeAll(members)),
+                CollectionCommandSender.key(key).bytesList("members", calls.encodeAll(members)),
                 result -> result.get("added").integer());
     }
 
@@ -38,26 +38,26 @@ public final class Sets<V> {
     public CompletionStage<Long> remove(String key, Collection<? extends V> members) {
         return calls.call(
                 REM,
-                Calls.key(key).bytesList("members", calls.encodeAll(members)),
+                CollectionCommandSender.key(key).bytesList("members", calls.encodeAll(members)),
                 result -> result.get("removed").integer());
     }
 
     public CompletionStage<Boolean> contains(String key, V member) {
         return calls.call(
                 ISMEMBER,
-                Calls.key(key).bytes("member", calls.encode(member)),
+                CollectionCommandSender.key(key).bytes("member", calls.encode(member)),
                 result -> result.get("is_member").flag());
     }
 
     /** In no particular order. */
     public CompletionStage<List<V>> members(String key) {
-        return calls.call(MEMBERS, Calls.key(key), result -> calls.decodeAll(result.get("members")));
+        return calls.call(MEMBERS, CollectionCommandSender.key(key), result -> calls.decodeAll(result.get("members")));
     }
 
     /** Removes and returns at most this many random members. */
     public CompletionStage<List<V>> pop(String key, int count) {
         return calls.call(
-                POP, Calls.key(key).integer("count", count), result -> calls.decodeAll(result.get("members")));
+                POP, CollectionCommandSender.key(key).integer("count", count), result -> calls.decodeAll(result.get("members")));
     }
 
     public CompletionStage<List<V>> intersection(Collection<String> keys) {
@@ -76,6 +76,6 @@ public final class Sets<V> {
     }
 
     public CompletionStage<Long> size(String key) {
-        return calls.call(CARD, Calls.key(key), result -> result.get("size").integer());
+        return calls.call(CARD, CollectionCommandSender.key(key), result -> result.get("size").integer());
     }
 }

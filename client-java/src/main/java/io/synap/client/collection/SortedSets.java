@@ -24,17 +24,17 @@ public final class SortedSets<V> {
     private static final Command ZPOPMAX = Command.inSession("sortedset.zpopmax");
     private static final Command ZCARD = Command.repeatable("sortedset.zcard");
 
-    private final Calls<V> calls;
+    private final CollectionCommandSender<V> calls;
 
     public SortedSets(Caller caller, Codec<V> codec) {
-        calls = new Calls<>(caller, codec);
+        calls = new CollectionCommandSender<>(caller, codec);
     }
 
     /** Adds a member or changes its score. Returns whether it was added. */
     public CompletionStage<Boolean> put(String key, V member, double score) {
         return calls.call(
                 ZADD,
-                Calls.key(key).bytes("member", calls.encode(member)).text("score", Calls.text(score)),
+                CollectionCommandSender.key(key).bytes("member", calls.encode(member)).text("score", CollectionCommandSender.text(score)),
                 result -> result.get("added").integer() > 0);
     }
 
@@ -42,15 +42,15 @@ public final class SortedSets<V> {
     public CompletionStage<Double> increment(String key, V member, double amount) {
         return calls.call(
                 ZINCRBY,
-                Calls.key(key).bytes("member", calls.encode(member)).text("increment", Calls.text(amount)),
-                result -> Calls.score(result.get("score")));
+                CollectionCommandSender.key(key).bytes("member", calls.encode(member)).text("increment", CollectionCommandSender.text(amount)),
+                result -> CollectionCommandSender.score(result.get("score")));
     }
 
     /** Returns how many were removed. */
     public CompletionStage<Long> remove(String key, Collection<? extends V> members) {
         return calls.call(
                 ZREM,
-                Calls.key(key).bytesList("members", calls.encodeAll(members)),
+                CollectionCommandSender.key(key).bytesList("members", calls.encodeAll(members)),
                 result -> result.get("removed").integer());
     }
 
@@ -58,28 +58,28 @@ public final class SortedSets<V> {
     public CompletionStage<Long> removeByScore(String key, double min, double max) {
         return calls.call(
                 ZREMRANGEBYSCORE,
-                Calls.key(key).text("min", Calls.text(min)).text("max", Calls.text(max)),
+                CollectionCommandSender.key(key).text("min", CollectionCommandSender.text(min)).text("max", CollectionCommandSender.text(max)),
                 result -> result.get("removed").integer());
     }
 
     public CompletionStage<OptionalDouble> score(String key, V member) {
         return calls.call(
                 ZSCORE,
-                Calls.key(key).bytes("member", calls.encode(member)),
-                result -> Calls.scoreIfAny(result.get("score")));
+                CollectionCommandSender.key(key).bytes("member", calls.encode(member)),
+                result -> CollectionCommandSender.scoreIfAny(result.get("score")));
     }
 
     public CompletionStage<OptionalLong> rank(String key, V member) {
         return calls.call(
                 ZRANK,
-                Calls.key(key).bytes("member", calls.encode(member)),
+                CollectionCommandSender.key(key).bytes("member", calls.encode(member)),
                 result -> result.get("rank").integerIfAny());
     }
 
     public CompletionStage<List<Scored<V>>> range(String key, long start, long stop) {
         return calls.call(
                 ZRANGE,
-                Calls.key(key).integer("start", start).integer("stop", stop),
+                CollectionCommandSender.key(key).integer("start", start).integer("stop", stop),
                 result -> calls.scored(result.get("members")));
     }
 
@@ -87,7 +87,7 @@ public final class SortedSets<V> {
     public CompletionStage<List<Scored<V>>> descendingRange(String key, long start, long stop) {
         return calls.call(
                 ZREVRANGE,
-                Calls.key(key).integer("start", start).integer("stop", stop),
+                CollectionCommandSender.key(key).integer("start", start).integer("stop", stop),
                 result -> calls.scored(result.get("members")));
     }
 
@@ -95,9 +95,9 @@ public final class SortedSets<V> {
     public CompletionStage<List<Scored<V>>> rangeByScore(String key, double min, double max, int count) {
         return calls.call(
                 ZRANGEBYSCORE,
-                Calls.key(key)
-                        .text("min", Calls.text(min))
-                        .text("max", Calls.text(max))
+                CollectionCommandSender.key(key)
+                        .text("min", CollectionCommandSender.text(min))
+                        .text("max", CollectionCommandSender.text(max))
                         .integer("count", count),
                 result -> calls.scored(result.get("members")));
     }
@@ -105,16 +105,16 @@ public final class SortedSets<V> {
     /** Removes and returns at most this many members with the lowest scores. */
     public CompletionStage<List<Scored<V>>> popLowest(String key, int count) {
         return calls.call(
-                ZPOPMIN, Calls.key(key).integer("count", count), result -> calls.scored(result.get("members")));
+                ZPOPMIN, CollectionCommandSender.key(key).integer("count", count), result -> calls.scored(result.get("members")));
     }
 
     /** Removes and returns at most this many members with the highest scores. */
     public CompletionStage<List<Scored<V>>> popHighest(String key, int count) {
         return calls.call(
-                ZPOPMAX, Calls.key(key).integer("count", count), result -> calls.scored(result.get("members")));
+                ZPOPMAX, CollectionCommandSender.key(key).integer("count", count), result -> calls.scored(result.get("members")));
     }
 
     public CompletionStage<Long> size(String key) {
-        return calls.call(ZCARD, Calls.key(key), result -> result.get("count").integer());
+        return calls.call(ZCARD, CollectionCommandSender.key(key), result -> result.get("count").integer());
     }
 }

@@ -33,13 +33,13 @@ public final class KeyWatch {
         if (patterns.isEmpty()) {
             throw new IllegalArgumentException("patterns must not be empty; use * for all keys");
         }
-        patterns.forEach(each -> Checks.named("pattern", each));
+        patterns.forEach(each -> KvArgumentChecks.named("pattern", each));
         return new KeyWatch(List.copyOf(patterns), Optional.empty(), OptionalLong.empty(), LivePublisher.BUFFER_EVENTS);
     }
 
     /** Starts after an event that this or another process received. */
     public KeyWatch after(String eventCursor) {
-        return new KeyWatch(patterns, Optional.of(Checks.named("cursor", eventCursor)), version, buffer);
+        return new KeyWatch(patterns, Optional.of(KvArgumentChecks.named("cursor", eventCursor)), version, buffer);
     }
 
     /**

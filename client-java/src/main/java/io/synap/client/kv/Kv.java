@@ -1,7 +1,7 @@
 package io.synap.client.kv;
 
-import static io.synap.client.kv.Checks.key;
-import static io.synap.client.kv.Checks.keys;
+import static io.synap.client.kv.KvArgumentChecks.key;
+import static io.synap.client.kv.KvArgumentChecks.keys;
 
 import io.synap.client.codec.Codec;
 import io.synap.client.live.LivePublisher;
@@ -56,16 +56,16 @@ public final class Kv<V> {
     private final Caller caller;
     private final Executor executor;
     private final Codec<V> codec;
-    private final ValueReader<V> values;
-    private final KvBatches<V> batches;
+    private final KvValueDecoder<V> values;
+    private final KvBatchCalls<V> batches;
 
     /** @param executor runs subscribers */
     public Kv(Caller caller, Executor executor, Codec<V> codec) {
         this.caller = caller;
         this.executor = executor;
         this.codec = Objects.requireNonNull(codec, "codec");
-        this.values = new ValueReader<>(codec);
-        this.batches = new KvBatches<>(caller, codec, values);
+        this.values = new KvValueDecoder<>(codec);
+        this.batches = new KvBatchCalls<>(caller, codec, values);
     }
 
     /** The blocking version. */
@@ -101,7 +101,7 @@ public final class Kv<V> {
 
     /** Sets a key that expires after this time, at least a millisecond. */
     public CompletionStage<Void> set(String key, V value, Duration ttl) {
-        long millis = Checks.ttlMillis(ttl);
+        long millis = KvArgumentChecks.ttlMillis(ttl);
         return caller.call(KvCommands.SET, of(key).bytes("value", bytes(value)).integer("ttl_ms", millis), DONE);
     }
 
@@ -137,7 +137,7 @@ public final class Kv<V> {
     public CompletionStage<Optional<V>> getAndExpire(String key, Duration ttl) {
         return caller.call(
                 KvCommands.GET_EXPIRE,
-                of(key).integer("ttl_ms", Checks.ttlMillis(ttl)),
+                of(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)),
                 payload -> values.valueIfAny(key, payload));
     }
 
@@ -151,7 +151,7 @@ public final class Kv<V> {
         if (version < 1) {
             throw new IllegalArgumentException("version must be at least 1, but is " + version);
         }
-        return KvBatches.falseWhenOtherVersion(
+        return KvBatchCalls.falseWhenOtherVersion(
                 caller.call(KvCommands.DELETE, of(key).integer("if_version", version), DELETED));
     }
 
@@ -166,12 +166,12 @@ public final class Kv<V> {
 
     /** Sets the time to live of a key; false if the key does not exist. */
     public CompletionStage<Boolean> expire(String key, Duration ttl) {
-        return caller.call(KvCommands.EXPIRE, of(key).integer("ttl_ms", Checks.ttlMillis(ttl)), RESULT);
+        return caller.call(KvCommands.EXPIRE, of(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)), RESULT);
     }
 
     /** Sets the time when a key expires; false if the key does not exist. */
     public CompletionStage<Boolean> expireAt(String key, Instant deadline) {
-        return caller.call(KvCommands.EXPIRE, of(key).integer("expire_at_ms", Checks.deadlineMillis(deadline)), RESULT);
+        return caller.call(KvCommands.EXPIRE, of(key).integer("expire_at_ms", KvArgumentChecks.deadlineMillis(deadline)), RESULT);
     }
 
     /** Removes the deadline of a key; false if the key does not exist or has no deadline. */
@@ -181,7 +181,7 @@ public final class Kv<V> {
 
     /** Returns when a key expires. */
     public CompletionStage<Expiry> ttl(String key) {
-        return caller.call(KvCommands.TTL, of(key), payload -> KvBatches.expiry(payload.tree()));
+        return caller.call(KvCommands.TTL, of(key), payload -> KvBatchCalls.expiry(payload.tree()));
     }
 
     /** Adds 1 to an integer and returns the result. A missing key counts as 0. Fails with NOT_INTEGER or OVERFLOW. */
@@ -271,7 +271,7 @@ public final class Kv<V> {
      * does not exist.
      */
     public CompletionStage<Boolean> renameIfAbsent(String from, String to) {
-        return KvBatches.falseWhenTaken(caller.call(KvCommands.RENAME_IF_ABSENT, move(from, to), SUCCESS));
+        return KvBatchCalls.falseWhenTaken(caller.call(KvCommands.RENAME_IF_ABSENT, move(from, to), SUCCESS));
     }
 
     /**
@@ -279,7 +279,7 @@ public final class Kv<V> {
      * does not exist.
      */
     public CompletionStage<Boolean> copy(String from, String to) {
-        return KvBatches.falseWhenTaken(caller.call(KvCommands.COPY, move(from, to), SUCCESS));
+        return KvBatchCalls.falseWhenTaken(caller.call(KvCommands.COPY, move(from, to), SUCCESS));
     }
 
     /** Copies a key and replaces an existing target. Fails with KEY_NOT_FOUND if the key does not exist. */
@@ -345,7 +345,7 @@ public final class Kv<V> {
     }
 
     public CompletionStage<KvStats> stats() {
-        return caller.call(KvCommands.STATS, Arguments.none(), payload -> KvBatches.stats(payload.tree()));
+        return caller.call(KvCommands.STATS, Arguments.none(), payload -> KvBatchCalls.stats(payload.tree()));
     }
 
     /** The same keys with another deadline for calls. */
@@ -372,7 +372,7 @@ public final class Kv<V> {
     }
 
     private static Arguments move(String from, String to) {
-        return Arguments.none().text("source", Checks.named("from", from)).text("destination", Checks.named("to", to));
+        return Arguments.none().text("source", KvArgumentChecks.named("from", from)).text("destination", KvArgumentChecks.named("to", to));
     }
 
     private static boolean flag(WireValue payload, String name) {

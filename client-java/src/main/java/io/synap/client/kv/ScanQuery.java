@@ -40,12 +40,12 @@ public final class ScanQuery {
 
     /** Keys that start with this prefix. */
     public static ScanQuery prefix(String prefix) {
-        return new ScanQuery(Checks.named("prefix", prefix), "", PAGE_KEYS);
+        return new ScanQuery(KvArgumentChecks.named("prefix", prefix), "", PAGE_KEYS);
     }
 
     /** Keys that match the pattern: {@code *}, {@code ?}, {@code [a-z]}; a backslash escapes the next character. */
     public static ScanQuery matching(String glob) {
-        return new ScanQuery("", Checks.named("glob", glob), PAGE_KEYS);
+        return new ScanQuery("", KvArgumentChecks.named("glob", glob), PAGE_KEYS);
     }
 
     /** The number of keys per page. Default: 500. */

@@ -51,13 +51,13 @@ public final class SetOptions {
 
     /** The key expires after this time, at least a millisecond. */
     public SetOptions ttl(Duration ttl) {
-        return new SetOptions(condition, version, Lifetime.FOR_MILLIS, Checks.ttlMillis(ttl), returnPrevious);
+        return new SetOptions(condition, version, Lifetime.FOR_MILLIS, KvArgumentChecks.ttlMillis(ttl), returnPrevious);
     }
 
     /** The key expires at this time. */
     public SetOptions expireAt(Instant deadline) {
         return new SetOptions(
-                condition, version, Lifetime.UNTIL_MILLIS, Checks.deadlineMillis(deadline), returnPrevious);
+                condition, version, Lifetime.UNTIL_MILLIS, KvArgumentChecks.deadlineMillis(deadline), returnPrevious);
     }
 
     /** The key keeps its current deadline. */

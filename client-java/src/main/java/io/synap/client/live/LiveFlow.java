@@ -46,7 +46,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     private final ItemReader<T> reader;
     private final int buffer;
     private final Runnable turn = this::run;
-    private final Consumer<RejectedExecutionException> givenUp = this::givenUp;
+    private final Consumer<RejectedExecutionException> onExecutorRejected = this::onExecutorRejected;
 
     // Guarded by this.
     private final ArrayDeque<Waiting<T>> waiting = new ArrayDeque<>();
@@ -155,7 +155,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
                 waiting.add(new Waiting<>(item.get(), 0));
             }
         }
-        give(0);
+        emit(0);
         wake();
     }
 
@@ -176,7 +176,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             return;
         }
         if (items.isEmpty()) {
-            give(credit);
+            emit(credit);
             return;
         }
         synchronized (this) {
@@ -250,10 +250,10 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     }
 
     private void submit() {
-        executor.execute(turn, givenUp);
+        executor.execute(turn, onExecutorRejected);
     }
 
-    private void givenUp(RejectedExecutionException refused) {
+    private void onExecutorRejected(RejectedExecutionException refused) {
         Feed unwanted;
         synchronized (this) {
             waiting.clear();
@@ -293,7 +293,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
                 told.onSubscribe(this);
             }
         } catch (Throwable thrown) {
-            broken("onSubscribe", thrown);
+            onSubscriberFailure("onSubscribe", thrown);
             return false;
         }
         synchronized (this) {
@@ -335,14 +335,14 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
                 case Step.Give<T>(var to, var waited) -> {
                     to.onNext(waited.item());
                     done();
-                    give(waited.credit());
+                    emit(waited.credit());
                     return true;
                 }
                 case Step.Complete<T>(var to) -> to.onComplete();
                 case Step.Fail<T>(var to, var failure) -> to.onError(failure);
             }
         } catch (Throwable thrown) {
-            broken("its subscriber", thrown);
+            onSubscriberFailure("its subscriber", thrown);
         }
         return false;
     }
@@ -353,7 +353,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     }
 
     /** A subscriber that throws an exception counts as cancelled (rule 2.13). */
-    private void broken(String where, Throwable thrown) {
+    private void onSubscriberFailure(String where, Throwable thrown) {
         Guard.log("a subscription ends because " + where + " threw an exception", thrown);
         cancel();
         synchronized (this) {
@@ -363,7 +363,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     }
 
     /** Counts processed items, and grants the server new credit once half a buffer is processed. */
-    private void give(int more) {
+    private void emit(int more) {
         int credit;
         Feed to;
         synchronized (this) {

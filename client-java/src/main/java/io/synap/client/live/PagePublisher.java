@@ -30,7 +30,7 @@ public final class PagePublisher<T> implements Flow.Publisher<T> {
 
     @Override
     public void subscribe(Flow.Subscriber<? super T> subscriber) {
-        new PageFlow<T>(subscriber, executor, reader).begin();
+        new PagedListSubscription<T>(subscriber, executor, reader).begin();
     }
 
     /** The list as a stream that waits for each page. If a page cannot be read, the stream throws the exception. */

@@ -25,6 +25,6 @@ public final class PullPublisher<T> implements Flow.Publisher<T> {
 
     @Override
     public void subscribe(Flow.Subscriber<? super T> subscriber) {
-        new PullFlow<T>(Objects.requireNonNull(subscriber, "subscriber"), executor, source, pullMax).start();
+        new PullSubscription<T>(Objects.requireNonNull(subscriber, "subscriber"), executor, source, pullMax).start();
     }
 }

@@ -139,7 +139,7 @@ public final class Logs {
                 filter.addTo(of(project)),
                 LivePublisher.BUFFER_EVENTS,
                 filter.cursor(),
-                new TailItems());
+                new LogTailDecoder());
     }
 
     /** Starts an analysis. It includes the lines that were accepted before. If the same records were analysed already, it is that analysis. */
@@ -200,7 +200,7 @@ public final class Logs {
         return call(
                 KNOWLEDGE_SUGGEST,
                 of(project).text("text", text).integer("limit", limit),
-                found -> Values.list(found.get("suggestions"), Solution::read));
+                found -> LogResponseFields.list(found.get("suggestions"), Solution::read));
     }
 
     /** Tells whether an entry has helped, which moves its score. */
@@ -307,7 +307,7 @@ public final class Logs {
                         command,
                         after(from.or(filter::cursor), all.copy()),
                         page -> new PageReader.Page<>(
-                                Values.list(page.get("data"), reader),
+                                LogResponseFields.list(page.get("data"), reader),
                                 page.get("metadata").get("cursor").textIfAny())));
     }
 }

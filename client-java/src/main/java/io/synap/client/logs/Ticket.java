@@ -26,9 +26,9 @@ public record Ticket(
                 json.get("description").text(),
                 json.get("severity").text(),
                 json.get("status").text(),
-                Values.list(json.get("patterns"), Value::text),
+                LogResponseFields.list(json.get("patterns"), Value::text),
                 json.get("author").text(),
-                Values.time(json.get("created_ms")),
+                LogResponseFields.time(json.get("created_ms")),
                 json.get("link").text());
     }
 }

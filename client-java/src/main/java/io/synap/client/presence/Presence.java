@@ -67,7 +67,7 @@ public final class Presence {
                 .flag("watch", watch);
         info.ifPresent(json -> arguments.json("info", json));
         return new LivePublisher<>(
-                caller.transport(), executor, JOIN, arguments, LivePublisher.BUFFER_EVENTS, new PresenceItems());
+                caller.transport(), executor, JOIN, arguments, LivePublisher.BUFFER_EVENTS, new PresenceEventDecoder());
     }
 
     /** The members present in the room, ordered by id, read page by page. */

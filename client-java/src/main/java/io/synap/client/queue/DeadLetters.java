@@ -46,7 +46,7 @@ public final class DeadLetters<T> {
     /** Lists matching dead letters, oldest first. */
     public CompletionStage<DeadLetterPage> list(
             String queue, DeadLetterFilter filter, int limit, Optional<String> cursor) {
-        Checks.within("limit", limit, 1, Integer.MAX_VALUE);
+        ClientQueueArgumentChecks.within("limit", limit, 1, Integer.MAX_VALUE);
         Arguments arguments = filter.writeTo(of(queue)).integer("limit", limit);
         cursor.ifPresent(from -> arguments.text("cursor", from));
         return caller.call(LIST, arguments, DeadLetters::page);
@@ -64,13 +64,13 @@ public final class DeadLetters<T> {
     public CompletionStage<MessageDetail<T>> get(String queue, long messageId) {
         return caller.call(
                 GET,
-                of(queue).text("message_id", Long.toString(messageId)).text("type", Received.PAYLOADS),
+                of(queue).text("message_id", Long.toString(messageId)).text("type", ReceivedMessage.PAYLOADS),
                 payload -> MessageDetail.of(payload.tree(), codec));
     }
 
     /** Publishes dead letters again. */
     public CompletionStage<Settlement> redrive(String queue, Collection<Long> messageIds) {
-        return caller.call(REDRIVE, of(queue, messageIds), Answers.SETTLEMENT);
+        return caller.call(REDRIVE, of(queue, messageIds), QueueResponseDecoder.SETTLEMENT);
     }
 
     /**
@@ -92,21 +92,21 @@ public final class DeadLetters<T> {
      * was one.
      */
     public CompletionStage<Boolean> stopRedrive(String queue) {
-        return caller.call(REDRIVE_STOP, of(queue), Answers.flag("stopped"));
+        return caller.call(REDRIVE_STOP, of(queue), QueueResponseDecoder.flag("stopped"));
     }
 
     /** Removes messages by their ids, whether they are dead letters or not. */
     public CompletionStage<Settlement> remove(String queue, Collection<Long> messageIds) {
-        return caller.call(REMOVE, of(queue, messageIds), Answers.SETTLEMENT);
+        return caller.call(REMOVE, of(queue, messageIds), QueueResponseDecoder.SETTLEMENT);
     }
 
     /** Removes all dead letters of a queue; returns how many. */
     public CompletionStage<Long> purge(String queue) {
-        return caller.call(PURGE, of(queue).text("scope", PurgeScope.DEAD.text()), Answers.number("purged"));
+        return caller.call(PURGE, of(queue).text("scope", PurgeScope.DEAD.text()), QueueResponseDecoder.number("purged"));
     }
 
     private static Arguments of(String queue) {
-        return Arguments.none().text("queue", Checks.name("queue", queue));
+        return Arguments.none().text("queue", ClientQueueArgumentChecks.name("queue", queue));
     }
 
     private static Arguments of(String queue, Collection<Long> messageIds) {

@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Delivery<T> {
     private final String queue;
-    private final Received received;
+    private final ReceivedMessage received;
     private final Codec<T> codec;
     /** Decoded by the first reader; two concurrent readers may each decode it. */
     private volatile @Nullable T payload;
 
-    Delivery(String queue, Received received, Codec<T> codec) {
+    Delivery(String queue, ReceivedMessage received, Codec<T> codec) {
         this.queue = queue;
         this.received = received;
         this.codec = codec;
@@ -109,7 +109,7 @@ public final class Delivery<T> {
         return received.headers;
     }
 
-    Received received() {
+    ReceivedMessage received() {
         return received;
     }
 

@@ -26,20 +26,20 @@ final class DeliverySource<T> implements Flow.Publisher<Held<T>> {
     /** The maximum number of messages in one event. */
     private static final int BATCH_MAX = 512;
 
-    private final WorkerPorts ports;
+    private final WorkerDependencies ports;
     private final String queue;
     private final Codec<T> codec;
     private final ConsumeOptions options;
     private final InHand<T> heldMessages;
-    private final LeaseKeeper<T> leases;
+    private final QueueAcknowledger<T> leases;
 
     DeliverySource(
-            WorkerPorts ports,
+            WorkerDependencies ports,
             String queue,
             Codec<T> codec,
             ConsumeOptions options,
             InHand<T> heldMessages,
-            LeaseKeeper<T> leases) {
+            QueueAcknowledger<T> leases) {
         this.ports = ports;
         this.queue = queue;
         this.codec = codec;
@@ -154,13 +154,13 @@ final class DeliverySource<T> implements Flow.Publisher<Held<T>> {
             synchronized (this) {
                 connected = true;
             }
-            leases.ask();
+            leases.verifyLeases();
             giveCredit();
         }
 
         @Override
         public void interrupted() {
-            heldMessages.doubt();
+            heldMessages.markLeasesUnverified();
             synchronized (this) {
                 connected = false;
             }
@@ -170,8 +170,8 @@ final class DeliverySource<T> implements Flow.Publisher<Held<T>> {
         public void event(WireEvent event) {
             try {
                 switch (event.type()) {
-                    case "messages" -> arrived(Received.all(event.get("messages")));
-                    case "message" -> arrived(List.of(Received.of(event.members())));
+                    case "messages" -> arrived(ReceivedMessage.all(event.get("messages")));
+                    case "message" -> arrived(List.of(ReceivedMessage.of(event.members())));
                     default -> arrived(List.of());
                 }
             } catch (BadFrameException | NumberFormatException wrong) {
@@ -183,9 +183,9 @@ final class DeliverySource<T> implements Flow.Publisher<Held<T>> {
             }
         }
 
-        private void arrived(List<Received> messages) {
+        private void arrived(List<ReceivedMessage> messages) {
             List<Held<T>> items = new ArrayList<>(messages.size());
-            for (Received each : messages) {
+            for (ReceivedMessage each : messages) {
                 Delivery<T> delivery = new Delivery<>(queue, each, codec);
                 switch (heldMessages.arrived(delivery, leases.endsNanos())) {
                     case InHand.Arrival.New<T>(Held<T> item) -> items.add(item);

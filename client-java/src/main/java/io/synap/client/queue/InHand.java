@@ -31,7 +31,7 @@ final class InHand<T> {
         }
     };
 
-    private boolean doubtful;
+    private boolean unverifiedLeases;
     private boolean closed;
 
     /** What to do with a delivery. */
@@ -80,10 +80,10 @@ final class InHand<T> {
 
     /** Allows a handler to start as soon as it is known whether the lease is valid; false if it is not. */
     synchronized boolean begin(Held<T> item) throws InterruptedException {
-        while (doubtful && !closed && item.state == Held.State.WAITING) {
+        while (unverifiedLeases && !closed && item.state == Held.State.WAITING) {
             wait();
         }
-        if (doubtful || item.lost || item.state != Held.State.WAITING) {
+        if (unverifiedLeases || item.lost || item.state != Held.State.WAITING) {
             forget(item);
             return false;
         }
@@ -121,8 +121,8 @@ final class InHand<T> {
     }
 
     /** The connection is lost, so the leases may be lost too. */
-    synchronized void doubt() {
-        doubtful = true;
+    synchronized void markLeasesUnverified() {
+        unverifiedLeases = true;
     }
 
     /** The subscription has ended, and with it all leases, so there is no need to check them. */
@@ -133,19 +133,19 @@ final class InHand<T> {
                 forget(each);
             }
         }
-        trust();
+        markLeasesVerified();
     }
 
     /** The messages whose leases must be checked before handlers may start again. */
-    synchronized List<Held<T>> doubtful() {
+    synchronized List<Held<T>> unverifiedLeases() {
         return held.values().stream()
                 .filter(each -> !each.lost && each.state != Held.State.DONE)
                 .toList();
     }
 
     /** The server has answered which leases are still valid. */
-    synchronized void trust() {
-        doubtful = false;
+    synchronized void markLeasesVerified() {
+        unverifiedLeases = false;
         notifyAll();
     }
 

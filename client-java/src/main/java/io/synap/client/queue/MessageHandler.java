@@ -16,9 +16,9 @@ final class MessageHandler<T> implements Handler<Held<T>> {
 
     private final Handler<Delivery<T>> handler;
     private final InHand<T> heldMessages;
-    private final LeaseKeeper<T> leases;
+    private final QueueAcknowledger<T> leases;
 
-    MessageHandler(Handler<Delivery<T>> handler, InHand<T> heldMessages, LeaseKeeper<T> leases) {
+    MessageHandler(Handler<Delivery<T>> handler, InHand<T> heldMessages, QueueAcknowledger<T> leases) {
         this.handler = handler;
         this.heldMessages = heldMessages;
         this.leases = leases;

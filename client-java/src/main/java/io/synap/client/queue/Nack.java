@@ -28,7 +28,7 @@ public final class Nack {
 
     /** The message can be received again after this delay. */
     public static Nack after(Duration delay) {
-        return new Nack(Checks.notNegative("delay", delay), "");
+        return new Nack(ClientQueueArgumentChecks.notNegative("delay", delay), "");
     }
 
     /** The message can be received again after the queue's backoff, which doubles with each failed delivery. */

@@ -48,44 +48,44 @@ public final class PublishOptions {
 
     /** The priority, from 0 to 9; 9 is delivered first. */
     public PublishOptions priority(int value) {
-        Checks.within("priority", value, 0, PRIORITY_MAX);
+        ClientQueueArgumentChecks.within("priority", value, 0, PRIORITY_MAX);
         return new PublishOptions(value, delayMillis, ttlMillis, maxDeliveries, dedupId, orderingKey, headers);
     }
 
     /** The message is delivered after this delay at the earliest. */
     public PublishOptions delay(Duration value) {
-        long millis = Checks.notNegative("delay", value);
+        long millis = ClientQueueArgumentChecks.notNegative("delay", value);
         return new PublishOptions(priority, millis, ttlMillis, maxDeliveries, dedupId, orderingKey, headers);
     }
 
     /** The message becomes a dead letter if it is not received within this time. */
     public PublishOptions ttl(Duration value) {
-        long millis = Checks.positive("ttl", value);
+        long millis = ClientQueueArgumentChecks.positive("ttl", value);
         return new PublishOptions(priority, delayMillis, millis, maxDeliveries, dedupId, orderingKey, headers);
     }
 
     /** The message becomes a dead letter after this many failed deliveries. */
     public PublishOptions maxDeliveries(int value) {
-        Checks.within("maxDeliveries", value, 1, DELIVERIES_MAX);
+        ClientQueueArgumentChecks.within("maxDeliveries", value, 1, DELIVERIES_MAX);
         return new PublishOptions(priority, delayMillis, ttlMillis, value, dedupId, orderingKey, headers);
     }
 
     /** A second message with the same id is ignored within the queue's deduplication window. */
     public PublishOptions dedupId(String value) {
-        Checks.name("dedupId", value);
+        ClientQueueArgumentChecks.name("dedupId", value);
         return new PublishOptions(priority, delayMillis, ttlMillis, maxDeliveries, value, orderingKey, headers);
     }
 
     /** Messages with the same key are delivered in order, one at a time. */
     public PublishOptions orderingKey(String value) {
-        Checks.name("orderingKey", value);
+        ClientQueueArgumentChecks.name("orderingKey", value);
         return new PublishOptions(priority, delayMillis, ttlMillis, maxDeliveries, dedupId, value, headers);
     }
 
     /** Adds a header. */
     public PublishOptions header(String name, String value) {
         Map<String, String> more = new LinkedHashMap<>(headers);
-        more.put(Checks.name("name", name), Objects.requireNonNull(value, "value"));
+        more.put(ClientQueueArgumentChecks.name("name", name), Objects.requireNonNull(value, "value"));
         return new PublishOptions(priority, delayMillis, ttlMillis, maxDeliveries, dedupId, orderingKey, more);
     }
 

@@ -49,7 +49,7 @@ public final class QueueSettings {
 
     /** The maximum number of messages, dead letters not counted; 0 for no limit. Default: 0. */
     public QueueSettings maxDepth(long messages) {
-        return with(MAX_DEPTH, Checks.notNegative("maxDepth", messages));
+        return with(MAX_DEPTH, ClientQueueArgumentChecks.notNegative("maxDepth", messages));
     }
 
     public OptionalLong maxDepth() {
@@ -58,7 +58,7 @@ public final class QueueSettings {
 
     /** The maximum size of all messages in bytes, dead letters not counted; 0 for no limit. Default: 0. */
     public QueueSettings maxBytes(long bytes) {
-        return with(MAX_BYTES, Checks.notNegative("maxBytes", bytes));
+        return with(MAX_BYTES, ClientQueueArgumentChecks.notNegative("maxBytes", bytes));
     }
 
     public OptionalLong maxBytes() {
@@ -76,7 +76,7 @@ public final class QueueSettings {
 
     /** How long a consumer may process a message before it is delivered again. Default: 30 seconds. */
     public QueueSettings lease(Duration value) {
-        return with(LEASE, Checks.positive("lease", value));
+        return with(LEASE, ClientQueueArgumentChecks.positive("lease", value));
     }
 
     public Optional<Duration> lease() {
@@ -85,7 +85,7 @@ public final class QueueSettings {
 
     /** After this many failed deliveries a message becomes a dead letter. Default: 4. */
     public QueueSettings maxDeliveries(int value) {
-        return with(MAX_DELIVERIES, Checks.within("maxDeliveries", value, 1, 0xffff));
+        return with(MAX_DELIVERIES, ClientQueueArgumentChecks.within("maxDeliveries", value, 1, 0xffff));
     }
 
     public OptionalInt maxDeliveries() {
@@ -94,7 +94,7 @@ public final class QueueSettings {
 
     /** The priority of messages that set none, from 0 to 9. Default: 4. */
     public QueueSettings defaultPriority(int value) {
-        return with(DEFAULT_PRIORITY, Checks.within("defaultPriority", value, 0, 9));
+        return with(DEFAULT_PRIORITY, ClientQueueArgumentChecks.within("defaultPriority", value, 0, 9));
     }
 
     public OptionalInt defaultPriority() {
@@ -103,7 +103,7 @@ public final class QueueSettings {
 
     /** The maximum number of messages in flight per consumer; 0 for no limit. Default: 0. */
     public QueueSettings prefetch(int messages) {
-        return with(PREFETCH, Checks.notNegative("prefetch", messages));
+        return with(PREFETCH, ClientQueueArgumentChecks.notNegative("prefetch", messages));
     }
 
     public OptionalInt prefetch() {
@@ -112,7 +112,7 @@ public final class QueueSettings {
 
     /** How long messages that set no time to live may wait; zero for no limit. Default: zero. */
     public QueueSettings messageTtl(Duration value) {
-        return with(MESSAGE_TTL, Checks.notNegative("messageTtl", value));
+        return with(MESSAGE_TTL, ClientQueueArgumentChecks.notNegative("messageTtl", value));
     }
 
     public Optional<Duration> messageTtl() {
@@ -121,7 +121,7 @@ public final class QueueSettings {
 
     /** How long a deduplication id is remembered; zero disables deduplication. Default: 5 minutes. */
     public QueueSettings dedupWindow(Duration value) {
-        return with(DEDUP_WINDOW, Checks.notNegative("dedupWindow", value));
+        return with(DEDUP_WINDOW, ClientQueueArgumentChecks.notNegative("dedupWindow", value));
     }
 
     public Optional<Duration> dedupWindow() {
@@ -133,8 +133,8 @@ public final class QueueSettings {
      * seconds.
      */
     public QueueSettings backoff(Duration least, Duration most) {
-        return with(BACKOFF_MIN, Checks.notNegative("least", least))
-                .with(BACKOFF_MAX, Checks.notNegative("most", most));
+        return with(BACKOFF_MIN, ClientQueueArgumentChecks.notNegative("least", least))
+                .with(BACKOFF_MAX, ClientQueueArgumentChecks.notNegative("most", most));
     }
 
     public Optional<Duration> backoffMin() {
@@ -147,7 +147,7 @@ public final class QueueSettings {
 
     /** Every Nth delivery takes the oldest message of the lowest priority; 0 for never. Default: 32. */
     public QueueSettings fairnessEvery(int deliveries) {
-        return with(FAIRNESS_EVERY, Checks.notNegative("fairnessEvery", deliveries));
+        return with(FAIRNESS_EVERY, ClientQueueArgumentChecks.notNegative("fairnessEvery", deliveries));
     }
 
     public OptionalInt fairnessEvery() {
@@ -156,7 +156,7 @@ public final class QueueSettings {
 
     /** The maximum number of dead letters; the oldest are removed first, and 0 keeps none. Default: 100,000. */
     public QueueSettings deadLettersMax(int letters) {
-        return with(DEAD_LETTERS_MAX, Checks.notNegative("deadLettersMax", letters));
+        return with(DEAD_LETTERS_MAX, ClientQueueArgumentChecks.notNegative("deadLettersMax", letters));
     }
 
     public OptionalInt deadLettersMax() {
@@ -165,7 +165,7 @@ public final class QueueSettings {
 
     /** How long dead letters are kept; zero for no limit. Default: zero. */
     public QueueSettings deadLetterRetention(Duration value) {
-        return with(DEAD_LETTER_RETENTION, Checks.notNegative("deadLetterRetention", value));
+        return with(DEAD_LETTER_RETENTION, ClientQueueArgumentChecks.notNegative("deadLetterRetention", value));
     }
 
     public Optional<Duration> deadLetterRetention() {

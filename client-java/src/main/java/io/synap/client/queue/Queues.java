@@ -90,22 +90,22 @@ public final class Queues<T> {
 
     /** Creates a queue, or changes the settings of an existing one; returns whether it was created. */
     public CompletionStage<Boolean> create(String queue, QueueSettings settings) {
-        return caller.call(CREATE, settings.writeTo(of(queue)), Answers.flag("created"));
+        return caller.call(CREATE, settings.writeTo(of(queue)), QueueResponseDecoder.flag("created"));
     }
 
     /** Creates a queue; fails with QUEUE_EXISTS if it exists. */
     public CompletionStage<Void> createNew(String queue, QueueSettings settings) {
-        return caller.call(CREATE_NEW, settings.writeTo(of(queue).flag("nx", true)), Answers.DONE);
+        return caller.call(CREATE_NEW, settings.writeTo(of(queue).flag("nx", true)), QueueResponseDecoder.DONE);
     }
 
     /** Removes a queue with all its messages; returns how many there were. */
     public CompletionStage<Long> delete(String queue) {
-        return caller.call(DELETE, of(queue), Answers.number("messages"));
+        return caller.call(DELETE, of(queue), QueueResponseDecoder.number("messages"));
     }
 
     /** As {@link #delete}, also for an internal queue of the server. */
     public CompletionStage<Long> forceDelete(String queue) {
-        return caller.call(DELETE, of(queue).flag("force", true), Answers.number("messages"));
+        return caller.call(DELETE, of(queue).flag("force", true), QueueResponseDecoder.number("messages"));
     }
 
     /** Lists the first queue names, up to the server's limit for one page. */
@@ -115,7 +115,7 @@ public final class Queues<T> {
 
     /** Lists queue names. */
     public CompletionStage<QueuePage> list(int limit, Optional<String> cursor) {
-        Checks.within("limit", limit, 1, Integer.MAX_VALUE);
+        ClientQueueArgumentChecks.within("limit", limit, 1, Integer.MAX_VALUE);
         Arguments arguments = Arguments.none().integer("limit", limit);
         cursor.ifPresent(from -> arguments.text("cursor", from));
         return caller.call(LIST, arguments, Queues::page);
@@ -132,7 +132,7 @@ public final class Queues<T> {
 
     /** Returns the number of messages, dead letters not counted. */
     public CompletionStage<Long> length(String queue) {
-        return caller.call(LENGTH, of(queue), Answers.number("depth"));
+        return caller.call(LENGTH, of(queue), QueueResponseDecoder.number("depth"));
     }
 
     public CompletionStage<QueueStats> stats(String queue) {
@@ -141,16 +141,16 @@ public final class Queues<T> {
 
     /** Removes messages; returns how many. */
     public CompletionStage<Long> purge(String queue, PurgeScope scope) {
-        return caller.call(PURGE, of(queue).text("scope", scope.text()), Answers.number("purged"));
+        return caller.call(PURGE, of(queue).text("scope", scope.text()), QueueResponseDecoder.number("purged"));
     }
 
     /** Stops deliveries until {@link #resume}. */
     public CompletionStage<Void> pause(String queue) {
-        return caller.call(PAUSE, of(queue), Answers.DONE);
+        return caller.call(PAUSE, of(queue), QueueResponseDecoder.DONE);
     }
 
     public CompletionStage<Void> resume(String queue) {
-        return caller.call(RESUME, of(queue), Answers.DONE);
+        return caller.call(RESUME, of(queue), QueueResponseDecoder.DONE);
     }
 
     /** Lists the messages that are not dead letters without receiving them, oldest first. */
@@ -164,7 +164,7 @@ public final class Queues<T> {
     public CompletionStage<MessageDetail<T>> peek(String queue, long messageId) {
         return caller.call(
                 PEEK,
-                of(queue).text("message_id", Long.toString(messageId)).text("type", Received.PAYLOADS),
+                of(queue).text("message_id", Long.toString(messageId)).text("type", ReceivedMessage.PAYLOADS),
                 payload -> MessageDetail.of(payload.tree(), codec));
     }
 
@@ -175,7 +175,7 @@ public final class Queues<T> {
 
     /** Publishes a message with options, such as a priority or a delay. */
     public CompletionStage<Published> publish(String queue, T payload, PublishOptions options) {
-        return caller.call(PUBLISH, message(of(queue), payload, options), each -> Answers.published(each.tree()));
+        return caller.call(PUBLISH, message(of(queue), payload, options), each -> QueueResponseDecoder.published(each.tree()));
     }
 
     /** Publishes several messages, all or none. */
@@ -206,7 +206,7 @@ public final class Queues<T> {
                 PUBLISH_ALL,
                 queue.objects("messages", messages),
                 payload -> payload.tree().get("messages").elements().stream()
-                        .map(Answers::published)
+                        .map(QueueResponseDecoder::published)
                         .toList());
     }
 
@@ -242,19 +242,19 @@ public final class Queues<T> {
     }
 
     private List<Delivery<T>> deliveries(String queue, Value messages) {
-        return Received.all(messages).stream()
+        return ReceivedMessage.all(messages).stream()
                 .map(each -> new Delivery<>(queue, each, codec))
                 .toList();
     }
 
     /** Acknowledges a message: it is processed and is removed from the queue. */
     public CompletionStage<Void> ack(Delivery<T> delivery) {
-        return caller.call(ACK, of(delivery), Answers.DONE);
+        return caller.call(ACK, of(delivery), QueueResponseDecoder.DONE);
     }
 
     /** Acknowledges several messages of one queue. */
     public CompletionStage<Settlement> ackAll(Collection<Delivery<T>> deliveries) {
-        return caller.call(ACK, of(deliveries), Answers.SETTLEMENT);
+        return caller.call(ACK, of(deliveries), QueueResponseDecoder.SETTLEMENT);
     }
 
     /**
@@ -262,50 +262,50 @@ public final class Queues<T> {
      * delivery.
      */
     public CompletionStage<Settlement> ackAll(String queue, Collection<String> receipts) {
-        return caller.call(ACK, of(queue, receipts), Answers.SETTLEMENT);
+        return caller.call(ACK, of(queue, receipts), QueueResponseDecoder.SETTLEMENT);
     }
 
     /** Gives a message back, to be delivered again at once, after a delay, or after the queue's backoff. */
     public CompletionStage<Void> nack(Delivery<T> delivery, Nack how) {
-        return caller.call(NACK, how.writeTo(of(delivery)), Answers.DONE);
+        return caller.call(NACK, how.writeTo(of(delivery)), QueueResponseDecoder.DONE);
     }
 
     public CompletionStage<Settlement> nackAll(Collection<Delivery<T>> deliveries, Nack how) {
-        return caller.call(NACK, how.writeTo(of(deliveries)), Answers.SETTLEMENT);
+        return caller.call(NACK, how.writeTo(of(deliveries)), QueueResponseDecoder.SETTLEMENT);
     }
 
     public CompletionStage<Settlement> nackAll(String queue, Collection<String> receipts, Nack how) {
-        return caller.call(NACK, how.writeTo(of(queue, receipts)), Answers.SETTLEMENT);
+        return caller.call(NACK, how.writeTo(of(queue, receipts)), QueueResponseDecoder.SETTLEMENT);
     }
 
     /** Makes a message a dead letter with this error. */
     public CompletionStage<Void> reject(Delivery<T> delivery, String error) {
-        return caller.call(REJECT, of(delivery).text("error", error), Answers.DONE);
+        return caller.call(REJECT, of(delivery).text("error", error), QueueResponseDecoder.DONE);
     }
 
     public CompletionStage<Settlement> rejectAll(Collection<Delivery<T>> deliveries, String error) {
-        return caller.call(REJECT, of(deliveries).text("error", error), Answers.SETTLEMENT);
+        return caller.call(REJECT, of(deliveries).text("error", error), QueueResponseDecoder.SETTLEMENT);
     }
 
     public CompletionStage<Settlement> rejectAll(String queue, Collection<String> receipts, String error) {
-        return caller.call(REJECT, of(queue, receipts).text("error", error), Answers.SETTLEMENT);
+        return caller.call(REJECT, of(queue, receipts).text("error", error), QueueResponseDecoder.SETTLEMENT);
     }
 
     /** Extends the lease: it ends this long from now. */
     public CompletionStage<Void> extend(Delivery<T> delivery, Duration lease) {
-        return caller.call(EXTEND, lease(of(delivery), lease), Answers.DONE);
+        return caller.call(EXTEND, lease(of(delivery), lease), QueueResponseDecoder.DONE);
     }
 
     public CompletionStage<Settlement> extendAll(Collection<Delivery<T>> deliveries, Duration lease) {
-        return caller.call(EXTEND, lease(of(deliveries), lease), Answers.SETTLEMENT);
+        return caller.call(EXTEND, lease(of(deliveries), lease), QueueResponseDecoder.SETTLEMENT);
     }
 
     public CompletionStage<Settlement> extendAll(String queue, Collection<String> receipts, Duration lease) {
-        return caller.call(EXTEND, lease(of(queue, receipts), lease), Answers.SETTLEMENT);
+        return caller.call(EXTEND, lease(of(queue, receipts), lease), QueueResponseDecoder.SETTLEMENT);
     }
 
     private static Arguments lease(Arguments arguments, Duration lease) {
-        return arguments.integer("lease_ms", Checks.positive("lease", lease));
+        return arguments.integer("lease_ms", ClientQueueArgumentChecks.positive("lease", lease));
     }
 
     /** Consumes messages continuously; at most 100 of them are unsettled. */
@@ -336,7 +336,7 @@ public final class Queues<T> {
         @Override
         public Optional<Delivery<T>> item(WireEvent event) {
             return event.type().equals("message")
-                    ? Optional.of(new Delivery<>(queue, Received.of(event.members()), codec))
+                    ? Optional.of(new Delivery<>(queue, ReceivedMessage.of(event.members()), codec))
                     : Optional.empty();
         }
 
@@ -348,11 +348,11 @@ public final class Queues<T> {
 
     /** Returns a builder for a worker that processes the messages of a queue. */
     public WorkerSetup<T> worker(String queue) {
-        return WorkerSetup.of(new WorkerPorts(caller, executor), Checks.name("queue", queue), codec);
+        return WorkerSetup.of(new WorkerDependencies(caller, executor), ClientQueueArgumentChecks.name("queue", queue), codec);
     }
 
     private static Arguments of(String queue) {
-        return Arguments.none().text("queue", Checks.name("queue", queue));
+        return Arguments.none().text("queue", ClientQueueArgumentChecks.name("queue", queue));
     }
 
     private static Arguments of(Delivery<?> delivery) {

@@ -60,7 +60,7 @@ public record StoredMessage(
                 time(listed, "published_ms"),
                 listed.get("expires_at_ms").isNull() ? Optional.empty() : Optional.of(time(listed, "expires_at_ms")),
                 listed.get("ordering_key").textIfAny(),
-                Received.texts(listed.get("headers")),
+                ReceivedMessage.texts(listed.get("headers")),
                 listed.get("error").textIfAny(),
                 listed.get("reason").textIfAny().map(reason -> death(reason, listed)));
     }

@@ -41,7 +41,7 @@ public final class WorkerSetup<T> {
     private static final int BEATS_PER_LEASE = 4;
     private static final int BATCHES_AHEAD = 2;
 
-    private final WorkerPorts ports;
+    private final WorkerDependencies ports;
     private final String queue;
     private final Codec<T> codec;
     private int concurrency = 1;
@@ -56,19 +56,19 @@ public final class WorkerSetup<T> {
     private Predicate<Throwable> hopeless = reason -> false;
     private WorkerListener listener = WorkerListener.logging();
 
-    private WorkerSetup(WorkerPorts ports, String queue, Codec<T> codec) {
+    private WorkerSetup(WorkerDependencies ports, String queue, Codec<T> codec) {
         this.ports = ports;
         this.queue = queue;
         this.codec = codec;
     }
 
-    static <T> WorkerSetup<T> of(WorkerPorts ports, String queue, Codec<T> codec) {
+    static <T> WorkerSetup<T> of(WorkerDependencies ports, String queue, Codec<T> codec) {
         return new WorkerSetup<>(ports, queue, codec);
     }
 
     /** How many handlers run at the same time, each on a thread of the client's executor. Default: 1. */
     public WorkerSetup<T> concurrency(int handlers) {
-        concurrency = Checks.within("concurrency", handlers, 1, CONCURRENCY_MAX);
+        concurrency = ClientQueueArgumentChecks.within("concurrency", handlers, 1, CONCURRENCY_MAX);
         return this;
     }
 
@@ -78,7 +78,7 @@ public final class WorkerSetup<T> {
      * Default: four per handler, at least 32.
      */
     public WorkerSetup<T> prefetch(int messages) {
-        prefetch = Checks.within("prefetch", messages, 1, ConsumeOptions.PREFETCH_MAX);
+        prefetch = ClientQueueArgumentChecks.within("prefetch", messages, 1, ConsumeOptions.PREFETCH_MAX);
         return this;
     }
 
@@ -88,27 +88,27 @@ public final class WorkerSetup<T> {
      * Default: 30 seconds.
      */
     public WorkerSetup<T> lease(Duration value) {
-        lease = Duration.ofMillis(Checks.positive("lease", value));
+        lease = Duration.ofMillis(ClientQueueArgumentChecks.positive("lease", value));
         return this;
     }
 
     /** After this time in a handler the lease of a message is no longer extended. Default: 1 hour. */
     public WorkerSetup<T> leaseMax(Duration value) {
-        var _ = Checks.positive("leaseMax", value);
+        var _ = ClientQueueArgumentChecks.positive("leaseMax", value);
         leaseMax = value;
         return this;
     }
 
     /** How long {@link Worker#close} waits for handlers. Default: 30 seconds. */
     public WorkerSetup<T> grace(Duration most) {
-        var _ = Checks.notNegative("grace", most);
+        var _ = ClientQueueArgumentChecks.notNegative("grace", most);
         grace = most;
         return this;
     }
 
     /** The consumer's name, shown by the queue for messages in flight. */
     public WorkerSetup<T> consumer(String name) {
-        consumer = Checks.name("consumer", name);
+        consumer = ClientQueueArgumentChecks.name("consumer", name);
         return this;
     }
 
@@ -151,8 +151,8 @@ public final class WorkerSetup<T> {
      */
     public Worker handleBatch(int max, Duration wait, Handler.OfMany<Delivery<T>> handler) {
         Objects.requireNonNull(handler, "handler");
-        Checks.within("max", max, 1, ConsumeOptions.PREFETCH_MAX);
-        var _ = Checks.notNegative("wait", wait);
+        ClientQueueArgumentChecks.within("max", max, 1, ConsumeOptions.PREFETCH_MAX);
+        var _ = ClientQueueArgumentChecks.notNegative("wait", wait);
         if (prefetch > 0 && prefetch < max) {
             throw new IllegalArgumentException("a prefetch of " + prefetch + " never gives batches of " + max);
         }
@@ -163,8 +163,8 @@ public final class WorkerSetup<T> {
         int ahead = prefetch > 0 ? prefetch : suggestedAhead(batchMax);
         ConsumeOptions wanted = ConsumeOptions.none().prefetch(ahead).lease(lease);
         InHand<T> heldMessages = new InHand<>();
-        LeaseKeeper<T> leases = new LeaseKeeper<>(
-                ports, queue, heldMessages, new LeaseKeeper.Policy(lease.toMillis(), retry, hopeless, listener));
+        QueueAcknowledger<T> leases = new QueueAcknowledger<>(
+                ports, queue, heldMessages, new QueueAcknowledger.Policy(lease.toMillis(), retry, hopeless, listener));
         WorkOptions options = WorkOptions.of(concurrency)
                 .withBatches(batchMax, batchWait)
                 .withAhead(ahead)

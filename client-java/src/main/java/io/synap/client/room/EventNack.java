@@ -20,7 +20,7 @@ public record EventNack(Duration delay, boolean backoff, Optional<String> error)
     }
 
     public static EventNack after(Duration delay) {
-        Checks.millis("delay", delay);
+        RoomArgumentChecks.millis("delay", delay);
         return new EventNack(delay, false, Optional.empty());
     }
 

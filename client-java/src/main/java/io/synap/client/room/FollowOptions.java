@@ -16,7 +16,7 @@ import java.util.Optional;
 public record FollowOptions(
         From from, boolean create, boolean presence, Optional<String> member, Optional<String> info, int buffer) {
     public FollowOptions {
-        Checks.positive("buffer", buffer);
+        RoomArgumentChecks.positive("buffer", buffer);
     }
 
     public static FollowOptions from(From from) {
@@ -34,12 +34,12 @@ public record FollowOptions(
 
     /** Joins the room as this member, and reports members that join and leave. */
     public FollowOptions as(String who) {
-        return new FollowOptions(from, create, true, Optional.of(Checks.named("who", who)), info, buffer);
+        return new FollowOptions(from, create, true, Optional.of(RoomArgumentChecks.named("who", who)), info, buffer);
     }
 
     /** Joins the room as this member with a JSON document that other members see. */
     public FollowOptions as(String who, String json) {
-        return new FollowOptions(from, create, true, Optional.of(Checks.named("who", who)), Optional.of(json), buffer);
+        return new FollowOptions(from, create, true, Optional.of(RoomArgumentChecks.named("who", who)), Optional.of(json), buffer);
     }
 
     public FollowOptions buffer(int events) {

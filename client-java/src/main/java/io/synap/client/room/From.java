@@ -31,7 +31,7 @@ public record From(String place, Optional<String> cursor) {
     }
 
     public static From offset(long offset) {
-        return new From(Long.toString(Checks.notNegative("offset", offset)), Optional.empty());
+        return new From(Long.toString(RoomArgumentChecks.notNegative("offset", offset)), Optional.empty());
     }
 
     /** The first event at this time or later. */
@@ -41,7 +41,7 @@ public record From(String place, Optional<String> cursor) {
 
     /** The event with this stream id, or the first one after it. */
     public static From streamId(String id) {
-        if (!Checks.named("id", id).matches("\\d+-\\d+")) {
+        if (!RoomArgumentChecks.named("id", id).matches("\\d+-\\d+")) {
             throw new IllegalArgumentException("'" + id + "' is not a stream id such as 1700000000000-0");
         }
         return new From(id, Optional.empty());
@@ -49,6 +49,6 @@ public record From(String place, Optional<String> cursor) {
 
     /** After the item with this cursor. Cursors stay valid when the client or the server restarts. */
     public static From cursor(String cursor) {
-        return new From("next", Optional.of(Checks.named("cursor", cursor)));
+        return new From("next", Optional.of(RoomArgumentChecks.named("cursor", cursor)));
     }
 }

@@ -33,15 +33,15 @@ public record GroupInfo(
                 value.get("strategy").text(),
                 Duration.ofMillis(value.get("session_timeout_ms").integer()),
                 value.get("generation").integer(),
-                Values.time(value.get("created_at")),
-                Values.list(
+                RoomResponseFields.time(value.get("created_at")),
+                RoomResponseFields.list(
                         value.get("members"),
                         each -> new Member(
                                 each.get("member_id").text(),
                                 Duration.ofMillis(each.get("session_timeout_ms").integer()),
-                                Values.time(each.get("session_expires_at")),
-                                Values.list(each.get("partitions"), number -> Math.toIntExact(number.integer())))),
-                Values.list(value.get("partitions"), CommittedOffset::read),
+                                RoomResponseFields.time(each.get("session_expires_at")),
+                                RoomResponseFields.list(each.get("partitions"), number -> Math.toIntExact(number.integer())))),
+                RoomResponseFields.list(value.get("partitions"), CommittedOffset::read),
                 value.get("lag").integer());
     }
 }

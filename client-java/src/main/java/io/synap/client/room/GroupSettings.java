@@ -25,11 +25,11 @@ public record GroupSettings(String source, boolean ofRoom, Strategy strategy, Op
     }
 
     public static GroupSettings ofTopic(String topic) {
-        return new GroupSettings(Checks.named("topic", topic), false, Strategy.ROUND_ROBIN, Optional.empty());
+        return new GroupSettings(RoomArgumentChecks.named("topic", topic), false, Strategy.ROUND_ROBIN, Optional.empty());
     }
 
     public static GroupSettings ofRoom(String room) {
-        return new GroupSettings(Checks.named("room", room), true, Strategy.ROUND_ROBIN, Optional.empty());
+        return new GroupSettings(RoomArgumentChecks.named("room", room), true, Strategy.ROUND_ROBIN, Optional.empty());
     }
 
     public GroupSettings strategy(Strategy other) {
@@ -37,7 +37,7 @@ public record GroupSettings(String source, boolean ofRoom, Strategy strategy, Op
     }
 
     public GroupSettings sessionTimeout(Duration longest) {
-        Checks.someMillis("longest", longest);
+        RoomArgumentChecks.someMillis("longest", longest);
         return new GroupSettings(source, ofRoom, strategy, Optional.of(longest));
     }
 }

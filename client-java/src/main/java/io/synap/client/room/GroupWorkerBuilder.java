@@ -50,13 +50,13 @@ public final class GroupWorkerBuilder<T> {
 
     /** The consumer's name. Default: a unique name. */
     public GroupWorkerBuilder<T> consumer(String name) {
-        consumer = Checks.named("name", name);
+        consumer = RoomArgumentChecks.named("name", name);
         return this;
     }
 
     /** How many handlers run at the same time. Default: 1. */
     public GroupWorkerBuilder<T> concurrency(int handlers) {
-        concurrency = Checks.positive("handlers", handlers);
+        concurrency = RoomArgumentChecks.positive("handlers", handlers);
         return this;
     }
 
@@ -65,7 +65,7 @@ public final class GroupWorkerBuilder<T> {
      * concurrency.
      */
     public GroupWorkerBuilder<T> prefetch(int events) {
-        ahead = Checks.positive("events", events);
+        ahead = RoomArgumentChecks.positive("events", events);
         return this;
     }
 
@@ -74,21 +74,21 @@ public final class GroupWorkerBuilder<T> {
      * seconds.
      */
     public GroupWorkerBuilder<T> lease(Duration length) {
-        Checks.someMillis("length", length);
+        RoomArgumentChecks.someMillis("length", length);
         lease = length;
         return this;
     }
 
     /** After this time in a handler the lease of an event is no longer extended. Default: 1 hour. */
     public GroupWorkerBuilder<T> extendFor(Duration most) {
-        Checks.millis("most", most);
+        RoomArgumentChecks.millis("most", most);
         extendMax = most;
         return this;
     }
 
     /** How long closing waits for handlers. Default: 30 seconds. */
     public GroupWorkerBuilder<T> grace(Duration most) {
-        Checks.millis("most", most);
+        RoomArgumentChecks.millis("most", most);
         grace = most;
         return this;
     }
@@ -134,7 +134,7 @@ public final class GroupWorkerBuilder<T> {
                         Optional.of(lease),
                         (unreadable, reason) -> listener.handlerFailed(List.of(unreadable), reason)),
                 ObservedHandler.of(caller, room, delivery -> delivery.event().headers(), handler),
-                new GroupSettling<>(group, lease, listener),
+                new SharedGroupAcknowledger<>(group, lease, listener),
                 options,
                 executor,
                 listener);

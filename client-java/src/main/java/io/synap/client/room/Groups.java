@@ -65,7 +65,7 @@ public final class Groups {
         return caller.call(
                 RoomCommands.GROUP_LIST,
                 Arguments.none(),
-                payload -> Values.list(payload.tree().get("groups"), Value::text));
+                payload -> RoomResponseFields.list(payload.tree().get("groups"), Value::text));
     }
 
     public CompletionStage<GroupInfo> info(String group) {
@@ -83,7 +83,7 @@ public final class Groups {
     public CompletionStage<Assignment> join(String group, String member, Optional<Duration> sessionTimeout) {
         Arguments arguments = of(group, member);
         sessionTimeout.ifPresent(
-                longest -> arguments.integer("session_timeout_ms", Checks.someMillis("sessionTimeout", longest)));
+                longest -> arguments.integer("session_timeout_ms", RoomArgumentChecks.someMillis("sessionTimeout", longest)));
         return caller.call(RoomCommands.GROUP_JOIN, arguments, ASSIGNMENT);
     }
 
@@ -148,7 +148,7 @@ public final class Groups {
         return caller.call(
                 RoomCommands.GROUP_OFFSETS,
                 of(group),
-                payload -> Values.list(payload.tree().get("offsets"), CommittedOffset::read));
+                payload -> RoomResponseFields.list(payload.tree().get("offsets"), CommittedOffset::read));
     }
 
     /** Sets offsets, whichever member owns the partitions. This starts a new generation. */
@@ -173,16 +173,16 @@ public final class Groups {
         }
         List<Arguments> offsets = new ArrayList<>();
         nextOffsets.forEach((partition, offset) -> offsets.add(Arguments.none()
-                .integer("partition_id", Checks.notNegative("partition", partition))
-                .integer("offset", Checks.notNegative("offset", offset))));
+                .integer("partition_id", RoomArgumentChecks.notNegative("partition", partition))
+                .integer("offset", RoomArgumentChecks.notNegative("offset", offset))));
         return offsets;
     }
 
     private static Arguments of(String group) {
-        return Arguments.none().text("group", Checks.named("group", group));
+        return Arguments.none().text("group", RoomArgumentChecks.named("group", group));
     }
 
     private static Arguments of(String group, String member) {
-        return of(group).text("member_id", Checks.named("member", member));
+        return of(group).text("member_id", RoomArgumentChecks.named("member", member));
     }
 }

@@ -65,7 +65,7 @@ public final class NewEvent<T> {
         return new NewEvent<>(
                 data,
                 members,
-                with(headers, Checks.named("name", name), Objects.requireNonNull(value, "value")),
+                with(headers, RoomArgumentChecks.named("name", name), Objects.requireNonNull(value, "value")),
                 fields);
     }
 
@@ -75,7 +75,7 @@ public final class NewEvent<T> {
                 data,
                 members,
                 headers,
-                with(fields, Checks.named("name", name), Objects.requireNonNull(value, "value")));
+                with(fields, RoomArgumentChecks.named("name", name), Objects.requireNonNull(value, "value")));
     }
 
     /** Identifies the chain of events that this event belongs to. */

@@ -39,14 +39,14 @@ import org.jspecify.annotations.Nullable;
  * only then is it released. Events that were processed but not committed, for example because the process crashed, are
  * processed again by the next owner.
  */
-final class OrderedWorker<T> implements Worker, Commits.Owner {
+final class OrderedWorker<T> implements Worker, OffsetCommitter.Owner {
     private static final Duration PAUSE_MIN = Duration.ofMillis(100);
     private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
 
     private final OrderedWorkerBuilder<T> options;
     private final Handler.OfOne<? super RoomEvent<T>> handler;
     private final WorkerListener listener;
-    private final Commits commits;
+    private final OffsetCommitter commits;
     private final Semaphore turns;
     private final Backoff pauses = new Backoff(PAUSE_MIN, PAUSE_MAX, new SplittableRandom(System.nanoTime()));
     private final LongAdder handled = new LongAdder();
@@ -60,12 +60,12 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
     private long againNanos = System.nanoTime();
 
     /** Used by handlers; null before the first join. */
-    private volatile @Nullable Membership membership;
+    private volatile @Nullable ConsumerGroupMembership membership;
 
     // Guarded by this.
-    private final Map<Integer, PartitionRun<T>> runs = new HashMap<>();
+    private final Map<Integer, PartitionProcessor<T>> runs = new HashMap<>();
     /** Stopped runs whose handler is still running. */
-    private final Map<Integer, PartitionRun<T>> leaving = new HashMap<>();
+    private final Map<Integer, PartitionProcessor<T>> leaving = new HashMap<>();
 
     private boolean closing;
     private boolean hurried;
@@ -76,7 +76,7 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
         this.options = options;
         this.handler = handler;
         this.listener = options.listener;
-        this.commits = new Commits(options.groups, this);
+        this.commits = new OffsetCommitter(options.groups, this);
         this.turns = new Semaphore(options.concurrency);
     }
 
@@ -113,7 +113,7 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
      * running.
      */
     private void stayMember() {
-        Membership joined = Membership.join(options.groups, options.group, options.member, options.sessionTimeout);
+        ConsumerGroupMembership joined = ConsumerGroupMembership.join(options.groups, options.group, options.member, options.sessionTimeout);
         membership = joined;
         pauses.reset();
         followed = 0;
@@ -126,7 +126,7 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
                     commits.send();
                     follow(joined);
                 } catch (SynapClientException lost) {
-                    if (Membership.isOver(lost) || joined.isOverdue() || !isRunning()) {
+                    if (ConsumerGroupMembership.isOver(lost) || joined.isOverdue() || !isRunning()) {
                         throw lost;
                     }
                     await(pauses.next());
@@ -138,7 +138,7 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
     }
 
     /** Adjusts the runs to the assignment: runs of revoked partitions stop before any new run starts. */
-    private void follow(Membership joined) {
+    private void follow(ConsumerGroupMembership joined) {
         MemberAssignment place = joined.place();
         if (place.generation() != followed) {
             // Commits of earlier generations are refused, so hold them back.
@@ -164,8 +164,8 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
     /**
      * @param discards whether events in progress are not committed
      */
-    private synchronized void stop(Predicate<PartitionRun<T>> which, boolean discards) {
-        for (PartitionRun<T> run : List.copyOf(runs.values())) {
+    private synchronized void stop(Predicate<PartitionProcessor<T>> which, boolean discards) {
+        for (PartitionProcessor<T> run : List.copyOf(runs.values())) {
             if (which.test(run)) {
                 if (run.hasFailed()) {
                     againNanos = System.nanoTime() + pauses.next().toNanos();
@@ -201,7 +201,7 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
     }
 
     /** Starts a run for each partition without one, at the committed offset. */
-    private void begin(Membership joined, MemberAssignment place) {
+    private void begin(ConsumerGroupMembership joined, MemberAssignment place) {
         Set<Integer> fresh = new HashSet<>(place.assignment().partitions());
         synchronized (this) {
             var _ = isLeaving();
@@ -218,7 +218,7 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
         for (int partition : fresh) {
             Long offset = committed.get(partition);
             commits.started(partition, offset);
-            PartitionRun<T> run = new PartitionRun<>(this, partition, observed, options);
+            PartitionProcessor<T> run = new PartitionProcessor<>(this, partition, observed, options);
             synchronized (this) {
                 runs.put(partition, run);
             }
@@ -243,14 +243,14 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
      * Sends the offsets of processed events and waits for the response. It waits at most as long as the session
      * timeout, and renews the session meanwhile.
      */
-    private void awaitCommits(Membership joined) {
+    private void awaitCommits(ConsumerGroupMembership joined) {
         CompletionStage<Boolean> answer = commits.answer().thenApply(done -> true);
         long end = System.nanoTime() + joined.sessionNanos();
         boolean answered = false;
         while (!answered && end - System.nanoTime() > 0) {
             // Each time, because nothing is sent again automatically after a failure.
             commits.send();
-            joined.beat();
+            joined.heartbeatIfDue();
             answered = Caller.await(answer.toCompletableFuture()
                     .completeOnTimeout(false, joined.pause().toNanos(), TimeUnit.NANOSECONDS));
         }
@@ -268,7 +268,7 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
         synchronized (this) {
             closing = true;
         }
-        Membership joined = membership;
+        ConsumerGroupMembership joined = membership;
         if (refusal != null) {
             ended.completeExceptionally(refusal);
             return;
@@ -316,7 +316,7 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
 
     /** Whether an event of the partition may be processed; false once the worker closes. */
     boolean owns(int partition) {
-        Membership present = membership;
+        ConsumerGroupMembership present = membership;
         return present != null && present.owns(partition) && isRunning();
     }
 
@@ -348,15 +348,15 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
         return !closing;
     }
 
-    private synchronized List<PartitionRun<T>> all() {
-        List<PartitionRun<T>> all = new ArrayList<>(runs.values());
+    private synchronized List<PartitionProcessor<T>> all() {
+        List<PartitionProcessor<T>> all = new ArrayList<>(runs.values());
         all.addAll(leaving.values());
         return all;
     }
 
     @Override
     public WorkerFigures figures() {
-        int busy = (int) all().stream().filter(PartitionRun::isBusy).count();
+        int busy = (int) all().stream().filter(PartitionProcessor::isBusy).count();
         return new WorkerFigures(handled.sum(), failed.sum(), 0, busy, 0);
     }
 
@@ -371,7 +371,7 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
             closing = true;
         }
         wakeUp();
-        if (all().stream().anyMatch(PartitionRun::isHandlerThread)) {
+        if (all().stream().anyMatch(PartitionProcessor::isHandlerThread)) {
             return;
         }
         try {
@@ -392,7 +392,7 @@ final class OrderedWorker<T> implements Worker, Commits.Owner {
             closing = true;
             hurried = true;
         }
-        all().forEach(PartitionRun::interrupt);
+        all().forEach(PartitionProcessor::interrupt);
         wakeUp();
     }
 }

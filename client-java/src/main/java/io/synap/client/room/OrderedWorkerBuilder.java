@@ -31,7 +31,7 @@ public final class OrderedWorkerBuilder<T> {
     /** Reads data as bytes, so that an event that cannot be decoded does not end the subscription. */
     final Rooms<byte[]> rooms;
 
-    final EventReader<T> events;
+    final RoomEventDecoder<T> events;
     final String group;
     String member = "worker-" + UUID.randomUUID();
     From start = From.first();
@@ -44,7 +44,7 @@ public final class OrderedWorkerBuilder<T> {
     Optional<Duration> sessionTimeout = Optional.empty();
     WorkerListener listener = WorkerListener.logging();
 
-    OrderedWorkerBuilder(Groups groups, Rooms<byte[]> rooms, EventReader<T> events, String group) {
+    OrderedWorkerBuilder(Groups groups, Rooms<byte[]> rooms, RoomEventDecoder<T> events, String group) {
         this.groups = groups;
         this.rooms = rooms;
         this.events = events;
@@ -56,7 +56,7 @@ public final class OrderedWorkerBuilder<T> {
      * Default: a unique name.
      */
     public OrderedWorkerBuilder<T> member(String name) {
-        member = Checks.named("name", name);
+        member = RoomArgumentChecks.named("name", name);
         return this;
     }
 
@@ -68,13 +68,13 @@ public final class OrderedWorkerBuilder<T> {
 
     /** How many partitions are processed at the same time. Default: all. */
     public OrderedWorkerBuilder<T> concurrency(int partitions) {
-        concurrency = Checks.positive("partitions", partitions);
+        concurrency = RoomArgumentChecks.positive("partitions", partitions);
         return this;
     }
 
     /** After this many failures an event is skipped. Default: never. */
     public OrderedWorkerBuilder<T> attempts(int most) {
-        attemptsMax = Checks.positive("most", most);
+        attemptsMax = RoomArgumentChecks.positive("most", most);
         return this;
     }
 
@@ -82,8 +82,8 @@ public final class OrderedWorkerBuilder<T> {
      * The pauses between attempts: the first one, which doubles each time, and the longest. Default: 0.1 to 10 seconds.
      */
     public OrderedWorkerBuilder<T> backoff(Duration least, Duration most) {
-        Checks.someMillis("least", least);
-        Checks.someMillis("most", most);
+        RoomArgumentChecks.someMillis("least", least);
+        RoomArgumentChecks.someMillis("most", most);
         pauseMin = least;
         pauseMax = most;
         return this;
@@ -91,20 +91,20 @@ public final class OrderedWorkerBuilder<T> {
 
     /** After this time without a heartbeat the group removes this member. Default: the group's setting. */
     public OrderedWorkerBuilder<T> sessionTimeout(Duration longest) {
-        Checks.someMillis("longest", longest);
+        RoomArgumentChecks.someMillis("longest", longest);
         sessionTimeout = Optional.of(longest);
         return this;
     }
 
     /** The maximum number of buffered events per partition. Default: 256. */
     public OrderedWorkerBuilder<T> buffer(int events) {
-        buffer = Checks.positive("events", events);
+        buffer = RoomArgumentChecks.positive("events", events);
         return this;
     }
 
     /** How long handlers may continue when the worker closes or a partition is revoked. Default: 30 seconds. */
     public OrderedWorkerBuilder<T> grace(Duration most) {
-        Checks.millis("most", most);
+        RoomArgumentChecks.millis("most", most);
         grace = most;
         return this;
     }

@@ -42,15 +42,15 @@ public record PendingEvent(
                 value.get("state").text(),
                 value.get("consumer").textIfAny(),
                 Math.toIntExact(value.get("delivery_count").integer()),
-                Values.time(value.get("handed_out_at")),
-                Values.timeIfAny(value.get("deadline")),
+                RoomResponseFields.time(value.get("handed_out_at")),
+                RoomResponseFields.timeIfAny(value.get("deadline")),
                 value.get("reason").textIfAny(),
-                Values.timeIfAny(value.get("died_at")),
+                RoomResponseFields.timeIfAny(value.get("died_at")),
                 value.get("last_error").textIfAny(),
-                Values.list(
+                RoomResponseFields.list(
                         value.get("history"),
                         each -> new Attempt(
-                                Values.time(each.get("ended_at")),
+                                RoomResponseFields.time(each.get("ended_at")),
                                 each.get("how").text(),
                                 each.get("consumer").textIfAny())));
     }

@@ -11,8 +11,8 @@ import java.time.Duration;
  */
 public record ReadOptions(From from, int limit, Duration waitFor, boolean backwards) {
     public ReadOptions {
-        Checks.positive("limit", limit);
-        if (Checks.millis("waitFor", waitFor) > 0 && backwards) {
+        RoomArgumentChecks.positive("limit", limit);
+        if (RoomArgumentChecks.millis("waitFor", waitFor) > 0 && backwards) {
             throw new IllegalArgumentException("reading backwards cannot wait for events");
         }
         if (from.cursor().isPresent()) {

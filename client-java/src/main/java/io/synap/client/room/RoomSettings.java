@@ -24,15 +24,15 @@ public record RoomSettings(
     }
 
     public RoomSettings keepEvents(long most) {
-        return new RoomSettings(Optional.of(Checks.notNegative("most", most)), bytes, age, compacted);
+        return new RoomSettings(Optional.of(RoomArgumentChecks.notNegative("most", most)), bytes, age, compacted);
     }
 
     public RoomSettings keepBytes(long most) {
-        return new RoomSettings(events, Optional.of(Checks.notNegative("most", most)), age, compacted);
+        return new RoomSettings(events, Optional.of(RoomArgumentChecks.notNegative("most", most)), age, compacted);
     }
 
     public RoomSettings keepFor(Duration longest) {
-        Checks.millis("longest", longest);
+        RoomArgumentChecks.millis("longest", longest);
         return new RoomSettings(events, bytes, Optional.of(longest), compacted);
     }
 

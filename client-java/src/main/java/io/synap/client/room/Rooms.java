@@ -42,14 +42,14 @@ public final class Rooms<T> {
     private final Caller caller;
     private final Executor executor;
     private final Codec<T> codec;
-    private final EventReader<T> events;
+    private final RoomEventDecoder<T> events;
 
     /** @param executor runs subscribers and handlers */
     public Rooms(Caller caller, Executor executor, Codec<T> codec) {
         this.caller = caller;
         this.executor = executor;
         this.codec = Objects.requireNonNull(codec, "codec");
-        this.events = new EventReader<>(codec);
+        this.events = new RoomEventDecoder<>(codec);
     }
 
     /** The blocking version. */
@@ -62,7 +62,7 @@ public final class Rooms<T> {
      * yet.
      */
     public SharedGroup<T> group(String room, String group) {
-        return new SharedGroup<>(caller, executor, codec, of(room).text("group", Checks.named("group", group)));
+        return new SharedGroup<>(caller, executor, codec, of(room).text("group", RoomArgumentChecks.named("group", group)));
     }
 
     /** The shared groups of a room, ordered by name, read page by page. */
@@ -74,7 +74,7 @@ public final class Rooms<T> {
             return caller.call(RoomCommands.SHARED_LIST, arguments, payload -> {
                 Value page = payload.tree();
                 return new PageReader.Page<>(
-                        Values.list(page.get("data"), SharedGroupInfo::read),
+                        RoomResponseFields.list(page.get("data"), SharedGroupInfo::read),
                         page.get("metadata").get("cursor").textIfAny());
             });
         });
@@ -88,7 +88,7 @@ public final class Rooms<T> {
     /** Returns a builder for a worker of an exclusive group, which processes the events of each partition in order. */
     public OrderedWorkerBuilder<T> orderedWorker(String group) {
         return new OrderedWorkerBuilder<>(
-                new Groups(caller), new Rooms<>(caller, executor, Codec.bytes()), events, Checks.named("group", group));
+                new Groups(caller), new Rooms<>(caller, executor, Codec.bytes()), events, RoomArgumentChecks.named("group", group));
     }
 
     /** Creates a room. Fails with ROOM_EXISTS if it exists. */
@@ -132,7 +132,7 @@ public final class Rooms<T> {
             return caller.call(RoomCommands.ROOMS, arguments, payload -> {
                 Value page = payload.tree();
                 return new PageReader.Page<>(
-                        Values.list(page.get("data"), RoomInfo::read),
+                        RoomResponseFields.list(page.get("data"), RoomInfo::read),
                         page.get("metadata").get("cursor").textIfAny());
             });
         });
@@ -173,7 +173,7 @@ public final class Rooms<T> {
         return caller.call(
                 RoomCommands.PUBLISH_ALL,
                 of(room).objects("events", encoded),
-                payload -> Values.list(payload.tree().get("events"), each -> PublishedEvent.read(room, each)));
+                payload -> RoomResponseFields.list(payload.tree().get("events"), each -> PublishedEvent.read(room, each)));
     }
 
     /** Reads a page of at most 100 events. */
@@ -200,7 +200,7 @@ public final class Rooms<T> {
             Value metadata = page.get("metadata");
             OptionalLong next = metadata.get("next_offset").integerIfAny();
             return new EventPage<>(
-                    Values.list(page.get("data"), events::read),
+                    RoomResponseFields.list(page.get("data"), events::read),
                     next,
                     metadata.get("more").flag());
         });
@@ -210,7 +210,7 @@ public final class Rooms<T> {
     public CompletionStage<RoomEvent<T>> get(String room, long offset) {
         return caller.call(
                 RoomCommands.GET,
-                of(room).integer("offset", Checks.notNegative("offset", offset)),
+                of(room).integer("offset", RoomArgumentChecks.notNegative("offset", offset)),
                 payload -> events.read(payload.tree()));
     }
 
@@ -218,7 +218,7 @@ public final class Rooms<T> {
     public CompletionStage<Void> remove(String room, long offset) {
         return caller.call(
                 RoomCommands.REMOVE,
-                of(room).integer("offset", Checks.notNegative("offset", offset)),
+                of(room).integer("offset", RoomArgumentChecks.notNegative("offset", offset)),
                 RoomCommands.DONE);
     }
 
@@ -232,13 +232,13 @@ public final class Rooms<T> {
 
     /** The events of all rooms with this correlation id, read page by page; each page is ordered by time. */
     public PagePublisher<RoomEvent<T>> correlated(String correlationId) {
-        Checks.named("correlationId", correlationId);
+        RoomArgumentChecks.named("correlationId", correlationId);
         return chain(RoomCommands.CORRELATED, "correlation_id", correlationId);
     }
 
     /** The events that the event with this id caused, directly or indirectly. Each one follows its cause. */
     public PagePublisher<RoomEvent<T>> descendants(String eventId) {
-        return chain(RoomCommands.DESCENDANTS, "id", Checks.named("eventId", eventId));
+        return chain(RoomCommands.DESCENDANTS, "id", RoomArgumentChecks.named("eventId", eventId));
     }
 
     private PagePublisher<RoomEvent<T>> chain(Command command, String name, String value) {
@@ -248,7 +248,7 @@ public final class Rooms<T> {
             return caller.call(command, arguments, payload -> {
                 Value page = payload.tree();
                 return new PageReader.Page<>(
-                        Values.list(page.get("data"), events::read),
+                        RoomResponseFields.list(page.get("data"), events::read),
                         page.get("metadata").get("cursor").textIfAny());
             });
         });
@@ -267,13 +267,13 @@ public final class Rooms<T> {
                 caller.transport(),
                 executor,
                 RoomCommands.FOLLOW,
-                options.arguments(Checks.named("room", room)),
+                options.arguments(RoomArgumentChecks.named("room", room)),
                 options.buffer(),
                 options.from().cursor(),
-                new RoomItems<>(events));
+                new RoomItemDecoder<>(events));
     }
 
     private static Arguments of(String room) {
-        return Arguments.none().text("room", Checks.named("room", room));
+        return Arguments.none().text("room", RoomArgumentChecks.named("room", room));
     }
 }

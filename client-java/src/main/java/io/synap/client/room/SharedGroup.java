@@ -42,17 +42,17 @@ public final class SharedGroup<T> {
     private static final Duration PULL_WAIT = Duration.ofSeconds(5);
     private static final Call.Decoder<List<Settled>> RESULTS = SharedGroup::results;
     private static final System.Logger LOG = System.getLogger(SharedGroup.class.getName());
-    private static final EventReader<byte[]> RAW = new EventReader<>(Codec.bytes());
+    private static final RoomEventDecoder<byte[]> RAW = new RoomEventDecoder<>(Codec.bytes());
 
     private final Caller caller;
     private final Executor executor;
-    private final EventReader<T> events;
+    private final RoomEventDecoder<T> events;
     private final Arguments name;
 
     SharedGroup(Caller caller, Executor executor, Codec<T> codec, Arguments name) {
         this.caller = caller;
         this.executor = executor;
-        this.events = new EventReader<>(codec);
+        this.events = new RoomEventDecoder<>(codec);
         this.name = name;
     }
 
@@ -115,10 +115,10 @@ public final class SharedGroup<T> {
     private CompletionStage<List<GroupDelivery<T>>> receive(
             String consumer, int most, Duration wait, Optional<Duration> lease, Unreadable unreadable) {
         Arguments arguments = name.copy()
-                .text("consumer", Checks.named("consumer", consumer))
-                .integer("limit", Checks.positive("most", most))
-                .integer("wait_ms", Checks.millis("wait", wait));
-        lease.ifPresent(length -> arguments.integer("lease_ms", Checks.someMillis("lease", length)));
+                .text("consumer", RoomArgumentChecks.named("consumer", consumer))
+                .integer("limit", RoomArgumentChecks.positive("most", most))
+                .integer("wait_ms", RoomArgumentChecks.millis("wait", wait));
+        lease.ifPresent(length -> arguments.integer("lease_ms", RoomArgumentChecks.someMillis("lease", length)));
         return caller.call(
                 RoomCommands.RECEIVE,
                 arguments,
@@ -159,7 +159,7 @@ public final class SharedGroup<T> {
                 RedeliveredMetadata.mark(RAW.read(value), value),
                 value.get("receipt").text(),
                 Math.toIntExact(value.get("delivery_count").integer()),
-                Values.timeIfAny(value.get("lease_ends_at")));
+                RoomResponseFields.timeIfAny(value.get("lease_ends_at")));
     }
 
     /**
@@ -171,7 +171,7 @@ public final class SharedGroup<T> {
     }
 
     Flow.Publisher<GroupDelivery<T>> consume(String consumer, Optional<Duration> lease, Unreadable unreadable) {
-        Checks.named("consumer", consumer);
+        RoomArgumentChecks.named("consumer", consumer);
         PullSource<GroupDelivery<T>> source = new PullSource<>() {
             @Override
             public CompletionStage<List<GroupDelivery<T>>> pull(int most) {
@@ -220,12 +220,12 @@ public final class SharedGroup<T> {
 
     /** Extends the lease: it ends this long from now. */
     public CompletionStage<Void> extend(GroupDelivery<T> delivery, Duration lease) {
-        return one(RoomCommands.EXTEND, name.copy().integer("lease_ms", Checks.someMillis("lease", lease)), delivery);
+        return one(RoomCommands.EXTEND, name.copy().integer("lease_ms", RoomArgumentChecks.someMillis("lease", lease)), delivery);
     }
 
     public CompletionStage<List<Settled>> extendAll(Collection<String> receipts, Duration lease) {
         return several(
-                RoomCommands.EXTEND, name.copy().integer("lease_ms", Checks.someMillis("lease", lease)), receipts);
+                RoomCommands.EXTEND, name.copy().integer("lease_ms", RoomArgumentChecks.someMillis("lease", lease)), receipts);
     }
 
     private CompletionStage<Void> one(Command command, Arguments arguments, GroupDelivery<T> delivery) {
@@ -250,7 +250,7 @@ public final class SharedGroup<T> {
     }
 
     private static List<Settled> results(WireValue payload) {
-        return Values.list(payload.tree().get("results"), each -> {
+        return RoomResponseFields.list(payload.tree().get("results"), each -> {
             Value receipt = each.get("receipt");
             return new Settled(
                     receipt.isNull() ? each.get("offset").text() : receipt.text(),
@@ -266,7 +266,7 @@ public final class SharedGroup<T> {
 
     /** The same for one consumer. Fails with CONSUMER_NOT_FOUND if it never received an event. */
     public PagePublisher<PendingEvent> pending(String consumer) {
-        return list(RoomCommands.PENDING, name.copy().text("consumer", Checks.named("consumer", consumer)));
+        return list(RoomCommands.PENDING, name.copy().text("consumer", RoomArgumentChecks.named("consumer", consumer)));
     }
 
     /** The dead letters with their history, ordered by offset, read page by page. */
@@ -281,7 +281,7 @@ public final class SharedGroup<T> {
             return caller.call(command, arguments, payload -> {
                 Value page = payload.tree();
                 return new PageReader.Page<>(
-                        Values.list(page.get("data"), PendingEvent::read),
+                        RoomResponseFields.list(page.get("data"), PendingEvent::read),
                         page.get("metadata").get("cursor").textIfAny());
             });
         });
@@ -291,7 +291,7 @@ public final class SharedGroup<T> {
     public CompletionStage<PendingEvent> deadLetter(long offset) {
         return caller.call(
                 RoomCommands.DEAD_GET,
-                name.copy().integer("offset", Checks.notNegative("offset", offset)),
+                name.copy().integer("offset", RoomArgumentChecks.notNegative("offset", offset)),
                 payload -> PendingEvent.read(payload.tree()));
     }
 
@@ -308,7 +308,7 @@ public final class SharedGroup<T> {
     public CompletionStage<EventRedriveState> redrive(DeadEvents which, int perSecond) {
         return caller.call(
                 RoomCommands.REDRIVE,
-                which.addTo(name.copy()).integer("rate_per_second", Checks.notNegative("perSecond", perSecond)),
+                which.addTo(name.copy()).integer("rate_per_second", RoomArgumentChecks.notNegative("perSecond", perSecond)),
                 SharedGroup::state);
     }
 

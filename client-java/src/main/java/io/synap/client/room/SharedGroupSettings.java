@@ -39,19 +39,19 @@ public record SharedGroupSettings(
     }
 
     public SharedGroupSettings lease(Duration length) {
-        Checks.someMillis("length", length);
+        RoomArgumentChecks.someMillis("length", length);
         return new SharedGroupSettings(
                 Optional.of(length), maxDeliveries, backoffMin, backoffMax, protectsEvents, deadLettersMax, pendingMax);
     }
 
     public SharedGroupSettings maxDeliveries(int most) {
-        Checks.notNegative("most", most);
+        RoomArgumentChecks.notNegative("most", most);
         return new SharedGroupSettings(
                 lease, Optional.of(most), backoffMin, backoffMax, protectsEvents, deadLettersMax, pendingMax);
     }
 
     public SharedGroupSettings backoff(Duration least, Duration most) {
-        if (Checks.millis("least", least) > Checks.millis("most", most)) {
+        if (RoomArgumentChecks.millis("least", least) > RoomArgumentChecks.millis("most", most)) {
             throw new IllegalArgumentException(
                     "the shortest delay, " + least + ", is longer than the longest, " + most);
         }
@@ -71,13 +71,13 @@ public record SharedGroupSettings(
     }
 
     public SharedGroupSettings deadLettersMax(int most) {
-        Checks.notNegative("most", most);
+        RoomArgumentChecks.notNegative("most", most);
         return new SharedGroupSettings(
                 lease, maxDeliveries, backoffMin, backoffMax, protectsEvents, Optional.of(most), pendingMax);
     }
 
     public SharedGroupSettings pendingMax(int most) {
-        Checks.notNegative("most", most);
+        RoomArgumentChecks.notNegative("most", most);
         return new SharedGroupSettings(
                 lease, maxDeliveries, backoffMin, backoffMax, protectsEvents, deadLettersMax, Optional.of(most));
     }

@@ -49,7 +49,7 @@ public final class Topics<T> {
     public CompletionStage<Void> create(String topic, int partitions, RoomSettings settings) {
         return caller.call(
                 RoomCommands.TOPIC_CREATE,
-                settings.addTo(of(topic).integer("num_partitions", Checks.positive("partitions", partitions))),
+                settings.addTo(of(topic).integer("num_partitions", RoomArgumentChecks.positive("partitions", partitions))),
                 RoomCommands.DONE);
     }
 
@@ -63,7 +63,7 @@ public final class Topics<T> {
         return caller.call(
                 RoomCommands.TOPIC_LIST,
                 Arguments.none(),
-                payload -> Values.list(payload.tree().get("topics"), Value::text));
+                payload -> RoomResponseFields.list(payload.tree().get("topics"), Value::text));
     }
 
     public CompletionStage<TopicInfo> info(String topic) {
@@ -82,7 +82,7 @@ public final class Topics<T> {
     public CompletionStage<PublishedToTopic> publish(String topic, int partition, NewEvent<T> event) {
         return caller.call(
                 RoomCommands.TOPIC_PUBLISH,
-                event.addTo(of(topic).integer("partition_id", Checks.notNegative("partition", partition)), codec),
+                event.addTo(of(topic).integer("partition_id", RoomArgumentChecks.notNegative("partition", partition)), codec),
                 payload -> PublishedToTopic.read(topic, payload.tree()));
     }
 
@@ -96,7 +96,7 @@ public final class Topics<T> {
         return caller.call(
                 RoomCommands.TOPIC_PUBLISH,
                 of(topic).objects("events", encoded),
-                payload -> Values.list(payload.tree().get("results"), each -> PublishedToTopic.read(topic, each)));
+                payload -> RoomResponseFields.list(payload.tree().get("results"), each -> PublishedToTopic.read(topic, each)));
     }
 
     /** Reads a page of a partition's events. */
@@ -111,10 +111,10 @@ public final class Topics<T> {
 
     /** The room that contains the partition's events. */
     public static String room(String topic, int partition) {
-        return Checks.named("topic", topic) + "/" + Checks.notNegative("partition", partition);
+        return RoomArgumentChecks.named("topic", topic) + "/" + RoomArgumentChecks.notNegative("partition", partition);
     }
 
     private static Arguments of(String topic) {
-        return Arguments.none().text("topic", Checks.named("topic", topic));
+        return Arguments.none().text("topic", RoomArgumentChecks.named("topic", topic));
     }
 }

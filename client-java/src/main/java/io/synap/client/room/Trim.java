@@ -8,26 +8,26 @@ public sealed interface Trim {
     /** Keeps this many of the newest events. */
     record KeepEvents(long count) implements Trim {
         public KeepEvents {
-            Checks.notNegative("count", count);
+            RoomArgumentChecks.notNegative("count", count);
         }
     }
 
     /** Keeps the newest events up to this total size in bytes. */
     record KeepBytes(long bytes) implements Trim {
         public KeepBytes {
-            Checks.notNegative("bytes", bytes);
+            RoomArgumentChecks.notNegative("bytes", bytes);
         }
     }
 
     record BeforeOffset(long offset) implements Trim {
         public BeforeOffset {
-            Checks.notNegative("offset", offset);
+            RoomArgumentChecks.notNegative("offset", offset);
         }
     }
 
     record BeforeStreamId(String id) implements Trim {
         public BeforeStreamId {
-            Checks.named("id", id);
+            RoomArgumentChecks.named("id", id);
         }
     }
 

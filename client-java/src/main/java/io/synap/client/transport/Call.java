@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 /**
  * One call of a command, and the future of its result. Thread-safe as a future; only the transport reads its arguments.
  */
-public final class Call<T> extends Answer<T> {
+public final class Call<T> extends ResponseFuture<T> {
     /** Decodes a result from the answer, which is valid only until the decoder returns. */
     @FunctionalInterface
     public interface Decoder<T> {

@@ -116,7 +116,7 @@ public final class Caller {
      */
     public static <T> T await(CompletionStage<T> stage) {
         CompletableFuture<T> future = stage.toCompletableFuture();
-        Answer.ensureMayWait(future);
+        ResponseFuture.ensureMayWait(future);
         try {
             return future.get();
         } catch (ExecutionException failed) {

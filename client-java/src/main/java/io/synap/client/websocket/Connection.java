@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * One WebSocket connection. One thread reads, only the thread that holds the wire lock writes, and any thread may abort
  * the connection.
  */
-final class Connection implements FrameInput.Sink, Frames.Receiver {
+final class Connection implements WebSocketFrameInput.Sink, Frames.Receiver {
     /** Is notified by the connection, on the thread that reads. */
     interface Owner {
         /** The call was answered and is no longer in flight; it is completed next. */
-        void answered(Flight flight);
+        void answered(OutboundCall flight);
 
         void event(WireEvent event);
 
@@ -40,11 +40,11 @@ final class Connection implements FrameInput.Sink, Frames.Receiver {
     /** This much fits into the system's socket buffers, so a caller can write it without blocking. */
     private static final int UNANSWERED_BYTES_MAX = 16 * 1024;
 
-    final InFlight inFlight;
+    final InFlightCalls inFlight;
     private final Owner owner;
     private final Socket plain;
-    private final FrameInput input;
-    private final FrameOutput output;
+    private final WebSocketFrameInput input;
+    private final WebSocketFrameOutput output;
     private final Socket socket;
     private boolean refusesWrites;
 
@@ -66,15 +66,15 @@ final class Connection implements FrameInput.Sink, Frames.Receiver {
      */
     Connection(Owner owner, int inFlightMax, Socket plain, Socket secured, SecureRandom random) throws IOException {
         this.owner = owner;
-        this.inFlight = new InFlight(inFlightMax);
+        this.inFlight = new InFlightCalls(inFlightMax);
         this.plain = plain;
         this.socket = secured;
-        this.input = new FrameInput(secured.getInputStream(), this);
-        this.output = new FrameOutput(secured.getOutputStream(), random);
+        this.input = new WebSocketFrameInput(secured.getInputStream(), this);
+        this.output = new WebSocketFrameOutput(secured.getOutputStream(), random);
     }
 
     void performHandshake(URI endpoint, String authorization, SecureRandom random) throws IOException {
-        Handshake.perform(endpoint, authorization, socket.getOutputStream(), input, random);
+        WebSocketClientHandshake.perform(endpoint, authorization, socket.getOutputStream(), input, random);
     }
 
     /**
@@ -82,7 +82,7 @@ final class Connection implements FrameInput.Sink, Frames.Receiver {
      *
      * @throws IOException if the connection is lost in another way
      */
-    FrameInput.Closing readAll() throws IOException {
+    WebSocketFrameInput.Closing readAll() throws IOException {
         return input.readAll();
     }
 
@@ -114,7 +114,7 @@ final class Connection implements FrameInput.Sink, Frames.Receiver {
 
     @Override
     public void answer(long id, WireValue payload) {
-        Flight flight = inFlight.remove(id);
+        OutboundCall flight = inFlight.remove(id);
         if (flight == null) {
             return; // It arrived after the deadline.
         }
@@ -145,7 +145,7 @@ final class Connection implements FrameInput.Sink, Frames.Receiver {
                 return;
             }
         }
-        Flight flight = inFlight.remove(id);
+        OutboundCall flight = inFlight.remove(id);
         if (flight != null) {
             owner.answered(flight);
             flight.call.failed(isOpen(flight, reason) ? undecided(reason) : reason);
@@ -155,7 +155,7 @@ final class Connection implements FrameInput.Sink, Frames.Receiver {
     }
 
     /** Whether only the repeated call was refused, so the first attempt may have been executed. */
-    private static boolean isOpen(Flight flight, SynapClientException reason) {
+    private static boolean isOpen(OutboundCall flight, SynapClientException reason) {
         return flight.repeated && flight.isNumbered() && reason.kind() == ErrorCode.Kind.UNAVAILABLE;
     }
 

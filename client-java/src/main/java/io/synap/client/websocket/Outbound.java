@@ -41,8 +41,8 @@ final class Outbound implements Runnable {
     private static final int CLOSED_BY_HOOK = 4430;
     private static final long FINISH_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private final Session session = new Session();
-    private final Backlog backlog;
+    private final RetrySession session = new RetrySession();
+    private final CallSendQueue backlog;
     private final int messageBytesMax;
     private final Optional<Duration> blockMax;
 
@@ -51,8 +51,8 @@ final class Outbound implements Runnable {
     private final WireWriter frame = new WireWriter(FRAME_BYTES);
 
     // Confined to the sender.
-    private final List<Flight> taken = new ArrayList<>();
-    private final List<Flight> dropped = new ArrayList<>();
+    private final List<OutboundCall> taken = new ArrayList<>();
+    private final List<OutboundCall> dropped = new ArrayList<>();
 
     private volatile @Nullable Connection connection;
     private volatile String disconnectReason = "";
@@ -60,13 +60,13 @@ final class Outbound implements Runnable {
     private volatile boolean finishing;
 
     Outbound(int callsMax, int messageBytesMax, Optional<Duration> blockMax) {
-        this.backlog = new Backlog(session, callsMax, BACKLOG_BYTES_MAX);
+        this.backlog = new CallSendQueue(session, callsMax, BACKLOG_BYTES_MAX);
         this.messageBytesMax = messageBytesMax;
         this.blockMax = blockMax;
     }
 
     /** Sends a call, directly or through the backlog. */
-    void send(Flight flight) {
+    void send(OutboundCall flight) {
         if (finishing) {
             fail(flight, SynapClientException.of(ClientFault.CLIENT_CLOSED));
             return;
@@ -83,16 +83,16 @@ final class Outbound implements Runnable {
     /**
      * Like {@link #sendOwn}, but before all other calls, so that a subscription does not miss events that these cause.
      */
-    void sendFirst(Flight flight) {
+    void sendFirst(OutboundCall flight) {
         sendOwn(flight, true);
     }
 
     /** Sends one of the transport's own calls. It ignores the limits and does not block. */
-    void sendOwn(Flight flight) {
+    void sendOwn(OutboundCall flight) {
         sendOwn(flight, false);
     }
 
-    private void sendOwn(Flight flight, boolean before) {
+    private void sendOwn(OutboundCall flight, boolean before) {
         if (refused(flight)) {
             return;
         }
@@ -102,7 +102,7 @@ final class Outbound implements Runnable {
         }
     }
 
-    private boolean refused(Flight flight) {
+    private boolean refused(OutboundCall flight) {
         if ((long) flight.bytes + FRAME_HEAD_BYTES_MAX <= messageBytesMax) {
             return false;
         }
@@ -116,7 +116,7 @@ final class Outbound implements Runnable {
     }
 
     /** Writes the call on the calling thread if no other call waits and writing does not block. */
-    private boolean direct(Flight flight) {
+    private boolean direct(OutboundCall flight) {
         Connection open = connection;
         if (open == null
                 || flight.bytes > DIRECT_BYTES_MAX
@@ -148,14 +148,14 @@ final class Outbound implements Runnable {
 
     private void begin(boolean numbered) {
         frame.clear(FRAME_BYTES_KEPT);
-        frame.skip(FrameOutput.HEAD_BYTES_MAX);
+        frame.skip(WebSocketFrameOutput.HEAD_BYTES_MAX);
         if (numbered) {
             Frames.session(frame, session.id(), session.answeredBelow());
         }
     }
 
     /** Adds the call to the calls in flight and to the frame; false if the connection is closed. */
-    private boolean append(Connection open, Flight flight) {
+    private boolean append(Connection open, OutboundCall flight) {
         if (!open.inFlight.add(flight)) {
             return false;
         }
@@ -218,7 +218,7 @@ final class Outbound implements Runnable {
                 LOG.log(System.Logger.Level.ERROR, "sending a frame failed", unexpected);
                 drop(open);
             } finally {
-                backlog.giveBack(taken).forEach(this::failClosed);
+                backlog.requeue(taken).forEach(this::failClosed);
                 taken.clear();
             }
         } finally {
@@ -233,7 +233,7 @@ final class Outbound implements Runnable {
             return;
         }
         boolean numbered = false;
-        for (Flight each : taken) {
+        for (OutboundCall each : taken) {
             numbered |= each.number != 0;
         }
         begin(numbered);
@@ -269,11 +269,11 @@ final class Outbound implements Runnable {
         drop(gone);
         setDisconnectReason(reason);
         backlog.bound(gone).forEach(each -> fail(each, lostBefore(reason)));
-        List<Flight> repeated = new ArrayList<>();
-        List<Flight> all = gone.inFlight.close();
+        List<OutboundCall> repeated = new ArrayList<>();
+        List<OutboundCall> all = gone.inFlight.close();
         int largest = all.stream().mapToInt(each -> each.bytes).max().orElse(0);
         long now = System.nanoTime();
-        for (Flight flight : all) {
+        for (OutboundCall flight : all) {
             if (flight.call.isDone()) {
                 session.done(flight.number);
             } else if (code == CLOSED_BY_HOOK && !flight.repeated) {
@@ -293,18 +293,18 @@ final class Outbound implements Runnable {
                 }
             }
         }
-        backlog.giveBack(repeated).forEach(this::failClosed);
+        backlog.requeue(repeated).forEach(this::failClosed);
     }
 
     private static SynapClientException lostBefore(String reason) {
         return SynapClientException.unsent(ClientFault.CONNECTION_LOST, "connection lost: " + reason);
     }
 
-    private void dropped(Flight flight) {
+    private void dropped(OutboundCall flight) {
         fail(flight, lostBefore("the call belongs to an earlier connection"));
     }
 
-    void answered(Flight flight) {
+    void answered(OutboundCall flight) {
         session.done(flight.number);
         backlog.moved();
     }
@@ -316,14 +316,14 @@ final class Outbound implements Runnable {
 
     /** Fails the calls that were never sent. */
     void failUnsent(SynapClientException reason) {
-        List<Flight> unsent = backlog.unsent();
+        List<OutboundCall> unsent = backlog.unsent();
         // As in failOverdue, the application's code must not block this thread.
         var _ = Thread.ofVirtual().name("synap-client-refused").start(() -> unsent.forEach(each -> fail(each, reason)));
     }
 
     /** Fails calls whose deadline has passed. */
     void failOverdue(long now) {
-        List<Flight> late = new ArrayList<>(backlog.overdue(now));
+        List<OutboundCall> late = new ArrayList<>(backlog.overdue(now));
         Connection open = connection;
         if (open != null) {
             late.addAll(open.inFlight.overdue(now));
@@ -335,11 +335,11 @@ final class Outbound implements Runnable {
         backlog.moved();
     }
 
-    private void overdue(Flight flight) {
+    private void overdue(OutboundCall flight) {
         fail(flight, flight.call.isDone() ? SynapClientException.of(ClientFault.DEADLINE_PASSED) : tooLate(flight));
     }
 
-    private SynapClientException tooLate(Flight flight) {
+    private SynapClientException tooLate(OutboundCall flight) {
         if (!flight.wasSent()) {
             return connection == null
                     ? notConnected()
@@ -358,12 +358,12 @@ final class Outbound implements Runnable {
         return SynapClientException.of(ClientFault.NOT_CONNECTED, message, null);
     }
 
-    private void fail(Flight flight, SynapClientException reason) {
+    private void fail(OutboundCall flight, SynapClientException reason) {
         session.done(flight.number);
         flight.call.failed(reason);
     }
 
-    private void failClosed(Flight flight) {
+    private void failClosed(OutboundCall flight) {
         boolean undecided = flight.wasSent() && flight.call.command().retry() != Command.Retry.FREELY;
         fail(
                 flight,
@@ -410,12 +410,12 @@ final class Outbound implements Runnable {
         Connection open = connection;
         if (open != null) {
             open.inFlight.close().forEach(this::failClosed);
-            farewell(open, 1000);
+            sendCloseFrame(open, 1000);
         }
     }
 
     /** Sends a close frame, unless another thread is blocked while writing. */
-    void farewell(Connection open, int code) {
+    void sendCloseFrame(Connection open, int code) {
         try {
             if (wire.tryLock(FAREWELL_MILLIS_MAX, TimeUnit.MILLISECONDS)) {
                 try {

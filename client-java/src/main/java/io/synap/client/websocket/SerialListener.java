@@ -15,23 +15,23 @@ import java.util.Optional;
  * limits the queue.
  */
 final class SerialListener {
-    private sealed interface Word {
-        record Opened(Value description) implements Word {}
+    private sealed interface Signal {
+        record Opened(Value description) implements Signal {}
 
-        record Event(WireEvent event) implements Word {}
+        record Event(WireEvent event) implements Signal {}
 
-        record Interrupted() implements Word {}
+        record Interrupted() implements Signal {}
 
-        record Ended(Optional<SynapClientException> reason) implements Word {}
+        record Ended(Optional<SynapClientException> reason) implements Signal {}
     }
 
     private static final System.Logger LOG = System.getLogger(SerialListener.class.getName());
-    private static final Word INTERRUPTED = new Word.Interrupted();
+    private static final Signal INTERRUPTED = new Signal.Interrupted();
 
     private final Feed.Listener listener;
 
     // Guarded by this.
-    private final ArrayDeque<Word> words = new ArrayDeque<>();
+    private final ArrayDeque<Signal> words = new ArrayDeque<>();
     private boolean calling;
 
     /** Confined to the thread that is calling the listener. */
@@ -46,11 +46,11 @@ final class SerialListener {
     }
 
     void opened(Value description) {
-        submit(new Word.Opened(description));
+        submit(new Signal.Opened(description));
     }
 
     void event(WireEvent event) {
-        submit(new Word.Event(event));
+        submit(new Signal.Event(event));
     }
 
     void interrupted() {
@@ -58,10 +58,10 @@ final class SerialListener {
     }
 
     void ended(Optional<SynapClientException> reason) {
-        submit(new Word.Ended(reason));
+        submit(new Signal.Ended(reason));
     }
 
-    private void submit(Word word) {
+    private void submit(Signal word) {
         synchronized (this) {
             if (calling) {
                 words.add(word);
@@ -69,7 +69,7 @@ final class SerialListener {
             }
             calling = true;
         }
-        Word next = word;
+        Signal next = word;
         while (next != null) {
             call(next);
             synchronized (this) {
@@ -81,16 +81,16 @@ final class SerialListener {
         }
     }
 
-    private void call(Word word) {
+    private void call(Signal word) {
         if (over) {
             return;
         }
         try {
             switch (word) {
-                case Word.Opened(var description) -> listener.opened(description);
-                case Word.Event(var event) -> listener.event(event);
-                case Word.Interrupted _ -> listener.interrupted();
-                case Word.Ended(var reason) -> {
+                case Signal.Opened(var description) -> listener.opened(description);
+                case Signal.Event(var event) -> listener.event(event);
+                case Signal.Interrupted _ -> listener.interrupted();
+                case Signal.Ended(var reason) -> {
                     over = true;
                     listener.ended(reason);
                 }

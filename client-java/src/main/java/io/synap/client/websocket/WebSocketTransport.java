@@ -30,10 +30,10 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
 
     private final WebSocketOptions options;
     private final List<CallObserver> observers;
-    private final Dialer dialer;
+    private final WebSocketDialer dialer;
     private final LongSupplier timerNanos;
     final Outbound outbound;
-    private final Feeds feeds;
+    private final ClientSubscriptionRegistry feeds;
     private final ClientThread link = new ClientThread(this::keepConnected, "synap-client-link");
     private final ClientThread sender;
     private final ClientThread timer = new ClientThread(this::watch, "synap-client-timer");
@@ -68,14 +68,14 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
         this.timerNanos = timerNanos;
         this.options = options;
         this.observers = GuardedObserver.all(observers);
-        this.dialer = new Dialer(
+        this.dialer = new WebSocketDialer(
                 this,
                 options.inFlightMax(),
                 options.connectTimeout().toNanos(),
                 options.tls(),
                 options.authorization());
         this.outbound = new Outbound(options.inFlightMax(), options.messageBytesMax(), options.blockMax());
-        this.feeds = new Feeds(outbound, feedDeadline.toNanos());
+        this.feeds = new ClientSubscriptionRegistry(outbound, feedDeadline.toNanos());
         this.sender = new ClientThread(outbound, "synap-client-sender");
         link.start();
         sender.start();
@@ -84,7 +84,7 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
 
     @Override
     public void send(Call<?> call) {
-        outbound.send(new Flight(call, null));
+        outbound.send(new OutboundCall(call, null));
     }
 
     @Override
@@ -104,7 +104,7 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
     /** The loop of the link. */
     private void keepConnected() {
         int count = options.endpoints().size();
-        Backoff backoff = new Backoff(
+        ReconnectBackoff backoff = new ReconnectBackoff(
                 count,
                 options.backoffMin().toMillis(),
                 options.backoffMax().toMillis(),
@@ -156,10 +156,10 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
             observers.forEach(each -> each.connected(endpoint));
             feeds.connected(connection);
             if (begin(connection)) {
-                FrameInput.Closing closing = connection.readAll();
+                WebSocketFrameInput.Closing closing = connection.readAll();
                 code = closing.code();
                 reason = ("closed by the server: " + code + " " + closing.reason()).strip();
-                outbound.farewell(connection, NORMAL_CLOSURE);
+                outbound.sendCloseFrame(connection, NORMAL_CLOSURE);
             }
         } catch (IOException lost) {
             reason = sentence(lost);
@@ -215,7 +215,7 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
     }
 
     @Override
-    public void answered(Flight flight) {
+    public void answered(OutboundCall flight) {
         outbound.answered(flight);
     }
 

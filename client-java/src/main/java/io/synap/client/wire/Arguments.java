@@ -16,37 +16,37 @@ public final class Arguments {
     }
 
     public Arguments text(String name, String value) {
-        return content(name, Tags.TEXT, value.getBytes(StandardCharsets.UTF_8));
+        return content(name, ProtobufTags.TEXT, value.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Adds bytes. The server accepts them for texts and for values that it only stores. */
     public Arguments bytes(String name, byte[] value) {
-        return content(name, Tags.OCTETS, value);
+        return content(name, ProtobufTags.OCTETS, value);
     }
 
     /** Adds a JSON document, which is stored unchanged. */
     public Arguments json(String name, String document) {
-        return content(name, Tags.JSON, document.getBytes(StandardCharsets.UTF_8));
+        return content(name, ProtobufTags.JSON, document.getBytes(StandardCharsets.UTF_8));
     }
 
     public Arguments integer(String name, long value) {
         long zigzag = (value << 1) ^ (value >> 63);
         entry(name, 1 + WireWriter.varintBytes(zigzag));
-        out.octet(Tags.INTEGER);
+        out.octet(ProtobufTags.INTEGER);
         out.varint(zigzag);
         return this;
     }
 
     public Arguments flag(String name, boolean value) {
         entry(name, 2);
-        out.octet(Tags.FLAG);
+        out.octet(ProtobufTags.FLAG);
         out.octet(value ? 1 : 0);
         return this;
     }
 
     public Arguments fraction(String name, double value) {
         entry(name, 9);
-        out.octet(Tags.FRACTION);
+        out.octet(ProtobufTags.FRACTION);
         out.fixed64(Double.doubleToRawLongBits(value));
         return this;
     }
@@ -55,30 +55,30 @@ public final class Arguments {
         WireWriter list = new WireWriter(16 * values.size() + 16);
         for (String value : values) {
             byte[] text = value.getBytes(StandardCharsets.UTF_8);
-            list.head(Tags.ELEMENT, WireWriter.fieldBytes(text.length));
-            list.field(Tags.TEXT, text);
+            list.head(ProtobufTags.ELEMENT, WireWriter.fieldBytes(text.length));
+            list.field(ProtobufTags.TEXT, text);
         }
-        return content(name, Tags.LIST, list.toArray());
+        return content(name, ProtobufTags.LIST, list.toArray());
     }
 
     public Arguments integers(String name, Collection<Long> values) {
         WireWriter list = new WireWriter(12 * values.size() + 16);
         for (long value : values) {
             long zigzag = (value << 1) ^ (value >> 63);
-            list.head(Tags.ELEMENT, 1 + WireWriter.varintBytes(zigzag));
-            list.octet(Tags.INTEGER);
+            list.head(ProtobufTags.ELEMENT, 1 + WireWriter.varintBytes(zigzag));
+            list.octet(ProtobufTags.INTEGER);
             list.varint(zigzag);
         }
-        return content(name, Tags.LIST, list.toArray());
+        return content(name, ProtobufTags.LIST, list.toArray());
     }
 
     public Arguments bytesList(String name, Collection<byte[]> values) {
         WireWriter list = new WireWriter(64);
         for (byte[] value : values) {
-            list.head(Tags.ELEMENT, WireWriter.fieldBytes(value.length));
-            list.field(Tags.OCTETS, value);
+            list.head(ProtobufTags.ELEMENT, WireWriter.fieldBytes(value.length));
+            list.field(ProtobufTags.OCTETS, value);
         }
-        return content(name, Tags.LIST, list.toArray());
+        return content(name, ProtobufTags.LIST, list.toArray());
     }
 
     /** Adds a list of objects. */
@@ -86,14 +86,14 @@ public final class Arguments {
         WireWriter list = new WireWriter(64);
         for (Arguments value : values) {
             byte[] members = value.members();
-            list.head(Tags.ELEMENT, WireWriter.fieldBytes(members.length));
-            list.field(Tags.OBJECT, members);
+            list.head(ProtobufTags.ELEMENT, WireWriter.fieldBytes(members.length));
+            list.field(ProtobufTags.OBJECT, members);
         }
-        return content(name, Tags.LIST, list.toArray());
+        return content(name, ProtobufTags.LIST, list.toArray());
     }
 
     public Arguments object(String name, Arguments value) {
-        return content(name, Tags.OBJECT, value.members());
+        return content(name, ProtobufTags.OBJECT, value.members());
     }
 
     public Arguments textMap(String name, Map<String, String> values) {
@@ -133,9 +133,9 @@ public final class Arguments {
         WireReader in = new WireReader(out.array(), 0, out.size());
         while (in.hasMore()) {
             int unused = in.tag();
-            assert unused == Tags.REQUEST_PAYLOAD;
+            assert unused == ProtobufTags.REQUEST_PAYLOAD;
             int length = in.length();
-            target.head(Tags.ELEMENT, length);
+            target.head(ProtobufTags.ELEMENT, length);
             target.raw(out.array(), in.position(), length);
             in.jump(length);
         }
@@ -151,8 +151,8 @@ public final class Arguments {
     /** Writes the part of an entry before its value. */
     private void entry(String name, int valueBytes) {
         byte[] nameBytes = name.getBytes(StandardCharsets.UTF_8);
-        out.head(Tags.REQUEST_PAYLOAD, WireWriter.fieldBytes(nameBytes.length) + WireWriter.fieldBytes(valueBytes));
-        out.field(Tags.NAME, nameBytes);
-        out.head(Tags.VALUE, valueBytes);
+        out.head(ProtobufTags.REQUEST_PAYLOAD, WireWriter.fieldBytes(nameBytes.length) + WireWriter.fieldBytes(valueBytes));
+        out.field(ProtobufTags.NAME, nameBytes);
+        out.head(ProtobufTags.VALUE, valueBytes);
     }
 }

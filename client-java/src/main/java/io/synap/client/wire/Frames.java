@@ -39,12 +39,12 @@ public final class Frames {
     public static byte[] durability(boolean disk, int replicas, long timeoutMillis) {
         WireWriter fields = new WireWriter(32);
         if (disk) {
-            fields.field(Tags.REQUEST_DURABILITY, FSYNC);
+            fields.field(ProtobufTags.REQUEST_DURABILITY, FSYNC);
         }
         if (replicas > 0) {
-            fields.octet(Tags.REQUEST_REPLICAS);
+            fields.octet(ProtobufTags.REQUEST_REPLICAS);
             fields.varint(replicas);
-            fields.octet(Tags.REQUEST_REPLICAS_TIMEOUT);
+            fields.octet(ProtobufTags.REQUEST_REPLICAS_TIMEOUT);
             fields.varint(timeoutMillis);
         }
         return fields.toArray();
@@ -72,25 +72,25 @@ public final class Frames {
                 + (number == 0 ? 0 : 1 + WireWriter.varintBytes(number))
                 + (traceparent.length == 0 ? 0 : WireWriter.fieldBytes(traceparent.length))
                 + durability.length;
-        frame.head(Tags.FRAME_REQUEST, length);
-        frame.octet(Tags.REQUEST_ID);
+        frame.head(ProtobufTags.FRAME_REQUEST, length);
+        frame.octet(ProtobufTags.REQUEST_ID);
         frame.varint(id);
-        frame.field(Tags.REQUEST_COMMAND, command);
+        frame.field(ProtobufTags.REQUEST_COMMAND, command);
         arguments.writeTo(frame);
         if (number != 0) {
-            frame.octet(Tags.REQUEST_NUMBER);
+            frame.octet(ProtobufTags.REQUEST_NUMBER);
             frame.varint(number);
         }
         if (traceparent.length > 0) {
-            frame.field(Tags.REQUEST_TRACEPARENT, traceparent);
+            frame.field(ProtobufTags.REQUEST_TRACEPARENT, traceparent);
         }
         frame.raw(durability, 0, durability.length);
     }
 
     /** Adds the session of all numbers in the frame, and the number below which all calls were answered. */
     public static void session(WireWriter frame, byte[] session, long answeredBelow) {
-        frame.field(Tags.FRAME_SESSION, session);
-        frame.octet(Tags.FRAME_ANSWERED_BELOW);
+        frame.field(ProtobufTags.FRAME_SESSION, session);
+        frame.octet(ProtobufTags.FRAME_ANSWERED_BELOW);
         frame.varint(answeredBelow);
     }
 
@@ -103,7 +103,7 @@ public final class Frames {
         WireReader in = new WireReader(bytes, from, to);
         while (in.hasMore()) {
             int tag = in.tag();
-            if (tag == Tags.FRAME_MESSAGE) {
+            if (tag == ProtobufTags.FRAME_MESSAGE) {
                 message(in.enter(), receiver);
             } else {
                 in.skip(tag);
@@ -121,7 +121,7 @@ public final class Frames {
         WireValue payload = WireValue.NULL;
         while (in.hasMore()) {
             int tag = in.tag();
-            if (tag == Tags.ANSWER_PAYLOAD) {
+            if (tag == ProtobufTags.ANSWER_PAYLOAD) {
                 payload = in.value();
             } else {
                 in.skip(tag);
@@ -133,9 +133,9 @@ public final class Frames {
     private static void message(WireReader in, Receiver receiver) {
         while (in.hasMore()) {
             int tag = in.tag();
-            if (tag == Tags.MESSAGE_ANSWER) {
+            if (tag == ProtobufTags.MESSAGE_ANSWER) {
                 answer(in.enter(), receiver);
-            } else if (tag == Tags.MESSAGE_EVENT) {
+            } else if (tag == ProtobufTags.MESSAGE_EVENT) {
                 receiver.event(WireEvent.read(in.enter()));
             } else {
                 in.skip(tag);
@@ -152,11 +152,11 @@ public final class Frames {
         while (in.hasMore()) {
             int tag = in.tag();
             switch (tag) {
-                case Tags.ANSWER_ID -> id = in.varint();
-                case Tags.ANSWER_SUCCESS -> success = in.varint() != 0;
-                case Tags.ANSWER_PAYLOAD -> payload = in.value();
-                case Tags.ANSWER_CODE -> code = in.text();
-                case Tags.ANSWER_ERROR -> error = in.text();
+                case ProtobufTags.ANSWER_ID -> id = in.varint();
+                case ProtobufTags.ANSWER_SUCCESS -> success = in.varint() != 0;
+                case ProtobufTags.ANSWER_PAYLOAD -> payload = in.value();
+                case ProtobufTags.ANSWER_CODE -> code = in.text();
+                case ProtobufTags.ANSWER_ERROR -> error = in.text();
                 default -> in.skip(tag);
             }
         }

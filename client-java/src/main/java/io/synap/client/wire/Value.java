@@ -70,7 +70,7 @@ public sealed interface Value {
             return members;
         }
         if (this instanceof Json(var document)) {
-            return JsonText.members(document);
+            return ShallowJsonParser.members(document);
         }
         throw new BadFrameException("not an object: " + this);
     }
@@ -81,7 +81,7 @@ public sealed interface Value {
             return elements;
         }
         if (this instanceof Json(var document)) {
-            return JsonText.elements(document);
+            return ShallowJsonParser.elements(document);
         }
         throw new BadFrameException("not a list: " + this);
     }
@@ -101,7 +101,7 @@ public sealed interface Value {
         return switch (this) {
             case Whole(var value) -> value;
             case Fraction(var value) when value == Math.rint(value) -> (long) value;
-            case Json(var document) -> JsonText.integer(document);
+            case Json(var document) -> ShallowJsonParser.integer(document);
             default -> throw new BadFrameException("not an integer: " + this);
         };
     }

@@ -38,12 +38,12 @@ public record WireEvent(String subscription, String type, Optional<String> curso
         while (in.hasMore()) {
             int tag = in.tag();
             switch (tag) {
-                case Tags.EVENT_SUBSCRIPTION -> subscription = in.text();
-                case Tags.EVENT_TYPE -> type = in.text();
-                case Tags.EVENT_CURSOR -> cursor = Optional.of(in.text());
+                case ProtobufTags.EVENT_SUBSCRIPTION -> subscription = in.text();
+                case ProtobufTags.EVENT_TYPE -> type = in.text();
+                case ProtobufTags.EVENT_CURSOR -> cursor = Optional.of(in.text());
                 default -> in.skip(tag);
             }
         }
-        return new WireEvent(subscription, type, cursor, WireValue.members(all, Tags.EVENT_MEMBER));
+        return new WireEvent(subscription, type, cursor, WireValue.members(all, ProtobufTags.EVENT_MEMBER));
     }
 }

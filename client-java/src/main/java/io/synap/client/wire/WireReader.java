@@ -98,7 +98,7 @@ final class WireReader {
     /** Reads a text that occurs often. */
     String name() {
         int length = length();
-        String known = Names.find(bytes, at, length);
+        String known = FieldNameCache.find(bytes, at, length);
         String name = known == null ? new String(bytes, at, length, StandardCharsets.UTF_8) : known;
         at += length;
         return name;
@@ -121,10 +121,10 @@ final class WireReader {
 
     void skip(int tag) {
         switch (tag & 7) {
-            case Tags.VARINT -> varint();
-            case Tags.FIXED_64 -> skipFixed(8);
-            case Tags.BYTES -> jump(length());
-            case Tags.FIXED_32 -> skipFixed(4);
+            case ProtobufTags.VARINT -> varint();
+            case ProtobufTags.FIXED_64 -> skipFixed(8);
+            case ProtobufTags.BYTES -> jump(length());
+            case ProtobufTags.FIXED_32 -> skipFixed(4);
             default -> throw new BadFrameException("a field has an unknown type");
         }
     }

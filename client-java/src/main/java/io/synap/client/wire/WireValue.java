@@ -36,7 +36,7 @@ public final class WireValue {
         }
         WireReader in = new WireReader(frame, from, to);
         int tag = in.tag();
-        if (tag == Tags.TEXT || tag == Tags.OCTETS || tag == Tags.JSON) {
+        if (tag == ProtobufTags.TEXT || tag == ProtobufTags.OCTETS || tag == ProtobufTags.JSON) {
             return in.octets();
         }
         throw new BadFrameException("a value is not text");
@@ -44,10 +44,10 @@ public final class WireValue {
 
     /** A member of an object; {@link #NULL} if there is no such member. */
     public WireValue get(String name) {
-        WireReader in = inside(Tags.OBJECT, "object");
+        WireReader in = inside(ProtobufTags.OBJECT, "object");
         while (in.hasMore()) {
             int tag = in.tag();
-            if (tag != Tags.ELEMENT) {
+            if (tag != ProtobufTags.ELEMENT) {
                 in.skip(tag);
                 continue;
             }
@@ -56,9 +56,9 @@ public final class WireValue {
             WireValue value = NULL;
             while (member.hasMore()) {
                 int part = member.tag();
-                if (part == Tags.NAME) {
+                if (part == ProtobufTags.NAME) {
                     sought = member.text().equals(name);
-                } else if (part == Tags.VALUE) {
+                } else if (part == ProtobufTags.VALUE) {
                     value = member.value();
                 } else {
                     member.skip(part);
@@ -74,10 +74,10 @@ public final class WireValue {
     /** The elements of a list. */
     public List<WireValue> elements() {
         List<WireValue> elements = new ArrayList<>();
-        WireReader in = inside(Tags.LIST, "list");
+        WireReader in = inside(ProtobufTags.LIST, "list");
         while (in.hasMore()) {
             int tag = in.tag();
-            if (tag == Tags.ELEMENT) {
+            if (tag == ProtobufTags.ELEMENT) {
                 elements.add(in.value());
             } else {
                 in.skip(tag);
@@ -104,14 +104,14 @@ public final class WireValue {
         while (in.hasMore()) {
             int tag = in.tag();
             switch (tag) {
-                case Tags.FLAG -> value = new Value.Flag(in.varint() != 0);
-                case Tags.INTEGER -> value = new Value.Whole(in.signed());
-                case Tags.FRACTION -> value = new Value.Fraction(in.fraction());
-                case Tags.TEXT -> value = new Value.Text(in.text());
-                case Tags.OCTETS -> value = new Value.Octets(in.octets());
-                case Tags.OBJECT -> value = new Value.Structure(members(in.enter(), Tags.ELEMENT));
-                case Tags.LIST -> value = list(in.enter());
-                case Tags.JSON -> value = new Value.Json(new String(in.octets(), StandardCharsets.UTF_8));
+                case ProtobufTags.FLAG -> value = new Value.Flag(in.varint() != 0);
+                case ProtobufTags.INTEGER -> value = new Value.Whole(in.signed());
+                case ProtobufTags.FRACTION -> value = new Value.Fraction(in.fraction());
+                case ProtobufTags.TEXT -> value = new Value.Text(in.text());
+                case ProtobufTags.OCTETS -> value = new Value.Octets(in.octets());
+                case ProtobufTags.OBJECT -> value = new Value.Structure(members(in.enter(), ProtobufTags.ELEMENT));
+                case ProtobufTags.LIST -> value = list(in.enter());
+                case ProtobufTags.JSON -> value = new Value.Json(new String(in.octets(), StandardCharsets.UTF_8));
                 default -> in.skip(tag);
             }
         }
@@ -122,7 +122,7 @@ public final class WireValue {
         List<Value> elements = new ArrayList<>();
         while (in.hasMore()) {
             int tag = in.tag();
-            if (tag == Tags.ELEMENT) {
+            if (tag == ProtobufTags.ELEMENT) {
                 elements.add(tree(in.enter()));
             } else {
                 in.skip(tag);
@@ -132,7 +132,7 @@ public final class WireValue {
     }
 
     static Map<String, Value> members(WireReader in, int elementTag) {
-        FewMembers few = new FewMembers();
+        SmallArrayMap few = new SmallArrayMap();
         Map<String, Value> many = Map.of();
         while (in.hasMore()) {
             int tag = in.tag();
@@ -146,8 +146,8 @@ public final class WireValue {
             while (member.hasMore()) {
                 int part = member.tag();
                 switch (part) {
-                    case Tags.NAME -> name = member.name();
-                    case Tags.VALUE -> value = tree(member.enter());
+                    case ProtobufTags.NAME -> name = member.name();
+                    case ProtobufTags.VALUE -> value = tree(member.enter());
                     default -> member.skip(part);
                 }
             }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.codec.Codec;
-import io.synap.client.transport.AnsweringTransport;
+import io.synap.client.transport.StubTransport;
 import io.synap.client.transport.Caller;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class KvArgumentsTest {
     private static final Duration HOUR = Duration.ofHours(1);
 
-    private static final AnsweringTransport TRANSPORT = new AnsweringTransport();
+    private static final StubTransport TRANSPORT = new StubTransport();
     private static final Kv<String> KV =
             new Kv<>(new Caller(TRANSPORT, Duration.ofSeconds(1), List.of()), Runnable::run, Codec.text());
 

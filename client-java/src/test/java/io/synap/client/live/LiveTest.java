@@ -1,6 +1,6 @@
 package io.synap.client.live;
 
-import static io.synap.client.Waiting.await;
+import static io.synap.client.AwaitilityDefaults.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -126,7 +126,7 @@ final class LiveTest {
                             executor);
                 },
                 10);
-        Recorder<Integer> subscriber = new Recorder<>();
+        RecordingSubscriber<Integer> subscriber = new RecordingSubscriber<>();
         subscriber.whenSubscribed = opened -> opened.request(25);
         publisher.subscribe(subscriber);
         await().until(() -> subscriber.items.size() == 25);
@@ -145,7 +145,7 @@ final class LiveTest {
                         ? CompletableFuture.failedStage(SynapClientException.of(ClientFault.CONNECTION_LOST))
                         : CompletableFuture.completedStage(List.of(7)),
                 1);
-        Recorder<Integer> subscriber = new Recorder<>();
+        RecordingSubscriber<Integer> subscriber = new RecordingSubscriber<>();
         subscriber.whenSubscribed = opened -> opened.request(1);
         publisher.subscribe(subscriber);
         await().until(() -> subscriber.items.equals(List.of(7)));
@@ -172,7 +172,7 @@ final class LiveTest {
                     }
                 },
                 10);
-        Recorder<Integer> subscriber = new Recorder<>();
+        RecordingSubscriber<Integer> subscriber = new RecordingSubscriber<>();
         subscriber.whenSubscribed = opened -> opened.request(1);
         publisher.subscribe(subscriber);
         await().until(() -> asked.get() == 1);
@@ -181,7 +181,7 @@ final class LiveTest {
         assertThat(back).containsExactly(1);
         assertThat(subscriber.told).containsExactly("subscribed");
 
-        Recorder<Integer> failing = new Recorder<>();
+        RecordingSubscriber<Integer> failing = new RecordingSubscriber<>();
         failing.whenSubscribed = opened -> opened.request(1);
         PullPublisher<Integer> refused = new PullPublisher<>(
                 executor, most -> CompletableFuture.failedStage(new IllegalStateException("gone")), 10);

@@ -141,7 +141,7 @@ final class PagePublisherTest {
     @Test
     void anExecutorThatRefusesEndsIt() {
         Notes notes = new Notes();
-        Steps stopped = new Steps();
+        ManualStepExecutor stopped = new ManualStepExecutor();
         stopped.refuse();
         new PagePublisher<>(stopped, new Numbers(7)).subscribe(notes);
         assertThat(notes.told).containsExactly("subscribed", "failed: the executor is shut down");

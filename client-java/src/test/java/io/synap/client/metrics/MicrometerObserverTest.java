@@ -8,7 +8,7 @@ import io.synap.client.SynapClient;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.kv.KeyEvent;
-import io.synap.client.transport.AnsweringTransport;
+import io.synap.client.transport.StubTransport;
 import io.synap.client.transport.Feed;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 final class MicrometerObserverTest {
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-    private final AnsweringTransport transport = new AnsweringTransport();
+    private final StubTransport transport = new StubTransport();
     private final SynapClient client =
             SynapClient.over(transport, new ClientOptions().observer(new MicrometerObserver(registry)));
 

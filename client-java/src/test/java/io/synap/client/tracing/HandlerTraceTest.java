@@ -13,7 +13,7 @@ import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.data.LinkData;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
-import io.synap.client.transport.AnsweringTransport;
+import io.synap.client.transport.StubTransport;
 import io.synap.client.transport.CallObserver;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
@@ -43,7 +43,7 @@ final class HandlerTraceTest {
 
     private static Handler<Map<String, String>> observed(
             List<CallObserver> observers, Handler<Map<String, String>> handler) {
-        Caller caller = new Caller(new AnsweringTransport(), Duration.ofSeconds(1), observers);
+        Caller caller = new Caller(new StubTransport(), Duration.ofSeconds(1), observers);
         return ObservedHandler.of(caller, "mail", headers -> headers, handler);
     }
 

@@ -15,7 +15,7 @@ import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.error.SynapClientException;
-import io.synap.client.transport.AnsweringTransport;
+import io.synap.client.transport.StubTransport;
 import io.synap.client.wire.Arguments;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -27,7 +27,7 @@ final class OpenTelemetryObserverTest {
                     .addSpanProcessor(SimpleSpanProcessor.create(spans))
                     .build())
             .build();
-    private final AnsweringTransport transport = new AnsweringTransport();
+    private final StubTransport transport = new StubTransport();
     private final SynapClient client =
             SynapClient.over(transport, new ClientOptions().observer(new OpenTelemetryObserver(telemetry)));
 

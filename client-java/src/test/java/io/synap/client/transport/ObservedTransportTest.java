@@ -23,14 +23,14 @@ final class ObservedTransportTest {
 
     @Test
     void withoutObserversTheTransportIsNotWrapped() {
-        Transport transport = new AnsweringTransport();
+        Transport transport = new StubTransport();
         assertThat(ObservedTransport.around(transport, List.of())).isSameAs(transport);
     }
 
     /** If a method of the listener were not forwarded, subscriptions would behave differently with an observer. */
     @Test
     void allMethodsOfAListenerAreForwarded() throws NoSuchMethodException {
-        AnsweringTransport transport = new AnsweringTransport();
+        StubTransport transport = new StubTransport();
         var _ = ObservedTransport.around(transport, List.of(NOBODY))
                 .open(new Feed.Request(Command.once("kv.watch"), Arguments.none(), 1), DEAF);
         Class<?> observed = transport.feeds().getFirst().getClass();

@@ -1,11 +1,11 @@
 package io.synap.client.websocket;
 
-import static io.synap.client.websocket.Clients.call;
-import static io.synap.client.websocket.Clients.failure;
-import static io.synap.client.websocket.Clients.result;
+import static io.synap.client.websocket.TransportFixtures.call;
+import static io.synap.client.websocket.TransportFixtures.failure;
+import static io.synap.client.websocket.TransportFixtures.result;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.client.Waiting;
+import io.synap.client.AwaitilityDefaults;
 import io.synap.client.error.IndeterminateException;
 import io.synap.client.error.UnavailableException;
 import io.synap.client.transport.Call;
@@ -32,7 +32,7 @@ final class CloseTest {
 
     /** A close waits only half a second for each thread. */
     private static void awaitNoThreads() {
-        Waiting.await().until(() -> threads() == 0);
+        AwaitilityDefaults.await().until(() -> threads() == 0);
     }
 
     /** A close that took less than that has waited for all threads. */
@@ -54,10 +54,10 @@ final class CloseTest {
     void theErrorTellsWhetherTheCallMayHaveBeenExecuted() throws Exception {
         CountDownLatch received = new CountDownLatch(3);
         try (ScriptedServer server = new ScriptedServer(ScriptedServer.ignoring(received))) {
-            WebSocketTransport client = Clients.of(server);
-            Call<Value> read = call(client, Clients.READ);
-            Call<Value> write = call(client, Clients.WRITE);
-            Call<Value> once = call(client, Clients.ONCE);
+            WebSocketTransport client = TransportFixtures.of(server);
+            Call<Value> read = call(client, TransportFixtures.READ);
+            Call<Value> write = call(client, TransportFixtures.WRITE);
+            Call<Value> once = call(client, TransportFixtures.ONCE);
             received.await();
             close(client);
             client.close();
@@ -66,7 +66,7 @@ final class CloseTest {
             assertThat(failure(read)).isInstanceOf(UnavailableException.class);
             assertThat(failure(write)).isInstanceOf(IndeterminateException.class);
             assertThat(failure(once)).isInstanceOf(IndeterminateException.class);
-            assertThat(failure(call(client, Clients.WRITE))).isInstanceOf(UnavailableException.class);
+            assertThat(failure(call(client, TransportFixtures.WRITE))).isInstanceOf(UnavailableException.class);
             awaitNoThreads();
         }
     }
@@ -88,20 +88,20 @@ final class CloseTest {
             WebSocketTransport client = new WebSocketTransport(options, Duration.ofSeconds(20));
             List<Call<Value>> writes = new ArrayList<>();
             for (int i = 0; i < 2000; i++) {
-                writes.add(call(client, Clients.WRITE));
+                writes.add(call(client, TransportFixtures.WRITE));
             }
             client.close();
             assertThat(writes).allMatch(each -> each.isDone() && !each.isCompletedExceptionally());
-            assertThat(failure(call(client, Clients.WRITE)).code()).isEqualTo("CLIENT_CLOSED");
+            assertThat(failure(call(client, TransportFixtures.WRITE)).code()).isEqualTo("CLIENT_CLOSED");
         }
     }
 
     @Test
     void itMayBeClosedFromACallback() throws Exception {
         try (ScriptedServer server = new ScriptedServer(WELL)) {
-            WebSocketTransport client = Clients.of(server);
+            WebSocketTransport client = TransportFixtures.of(server);
             Call<Value> read = new Call<>(
-                    Clients.READ, Arguments.none(), WireValue::tree, System.nanoTime() + TimeUnit.SECONDS.toNanos(20));
+                    TransportFixtures.READ, Arguments.none(), WireValue::tree, System.nanoTime() + TimeUnit.SECONDS.toNanos(20));
             // Before the call is sent: otherwise the callback could run on this thread.
             CompletableFuture<Boolean> onItsThread = read.thenApply(value -> {
                 client.close();
@@ -109,7 +109,7 @@ final class CloseTest {
             });
             client.send(read);
             assertThat(onItsThread.get(30, TimeUnit.SECONDS)).isTrue();
-            assertThat(failure(call(client, Clients.READ)).code()).isEqualTo("CLIENT_CLOSED");
+            assertThat(failure(call(client, TransportFixtures.READ)).code()).isEqualTo("CLIENT_CLOSED");
             awaitNoThreads();
         }
     }
@@ -118,8 +118,8 @@ final class CloseTest {
     void itMayBeClosedWhileOthersSend() throws Exception {
         try (ScriptedServer server = new ScriptedServer(WELL)) {
             for (int round = 0; round < 20; round++) {
-                WebSocketTransport client = Clients.of(server, 16);
-                Waiting.await().until(client::isConnected);
+                WebSocketTransport client = TransportFixtures.of(server, 16);
+                AwaitilityDefaults.await().until(client::isConnected);
                 ConcurrentLinkedQueue<Call<Value>> all = new ConcurrentLinkedQueue<>();
                 CountDownLatch sending = new CountDownLatch(4);
                 List<Thread> callers = new ArrayList<>();
@@ -127,7 +127,7 @@ final class CloseTest {
                     callers.add(Thread.ofPlatform().start(() -> {
                         Call<Value> last;
                         do {
-                            last = call(client, Clients.WRITE);
+                            last = call(client, TransportFixtures.WRITE);
                             all.add(last);
                             sending.countDown();
                         } while (!last.isCompletedExceptionally());
@@ -152,22 +152,22 @@ final class CloseTest {
         try (ScriptedServer server = new ScriptedServer(WELL)) {
             int before = Thread.activeCount();
             for (int i = 0; i < 50; i++) {
-                try (WebSocketTransport client = Clients.of(server)) {
-                    assertThat(result(call(client, Clients.READ))).isEqualTo("done");
+                try (WebSocketTransport client = TransportFixtures.of(server)) {
+                    assertThat(result(call(client, TransportFixtures.READ))).isEqualTo("done");
                     close(client);
                 }
                 awaitNoThreads();
             }
-            Waiting.await().pollInSameThread().until(() -> Thread.activeCount() <= before);
+            AwaitilityDefaults.await().pollInSameThread().until(() -> Thread.activeCount() <= before);
         }
     }
 
     @Test
     void itMayBeClosedBeforeItIsConnected() throws Exception {
-        try (ScriptedServer server = new ScriptedServer(ServerWire::ignoreAll)) {
-            WebSocketTransport client = Clients.of(server);
-            Call<Value> waiting = call(client, Clients.ONCE);
-            Waiting.await().until(() -> server.accepted() > 0);
+        try (ScriptedServer server = new ScriptedServer(ScriptedServerConnection::ignoreAll)) {
+            WebSocketTransport client = TransportFixtures.of(server);
+            Call<Value> waiting = call(client, TransportFixtures.ONCE);
+            AwaitilityDefaults.await().until(() -> server.accepted() > 0);
             close(client);
             assertThat(failure(waiting)).isInstanceOf(UnavailableException.class);
             awaitNoThreads();
@@ -186,13 +186,13 @@ final class CloseTest {
             }
         };
         try (ScriptedServer server = new ScriptedServer(deaf)) {
-            WebSocketTransport client = Clients.of(server);
-            Waiting.await().until(client::isConnected);
+            WebSocketTransport client = TransportFixtures.of(server);
+            AwaitilityDefaults.await().until(client::isConnected);
             List<CompletableFuture<?>> all = new ArrayList<>();
             Thread caller = Thread.ofPlatform().start(() -> {
                 for (int i = 0; i < 64; i++) {
                     Call<Value> call = new Call<>(
-                            Clients.READ,
+                            TransportFixtures.READ,
                             Arguments.none().bytes("value", new byte[512 * 1024]),
                             WireValue::tree,
                             System.nanoTime() + TimeUnit.SECONDS.toNanos(20));
@@ -200,7 +200,7 @@ final class CloseTest {
                     client.send(call);
                 }
             });
-            Waiting.await().until(() -> caller.getState() == Thread.State.TIMED_WAITING);
+            AwaitilityDefaults.await().until(() -> caller.getState() == Thread.State.TIMED_WAITING);
             close(client);
             caller.join();
             for (CompletableFuture<?> each : all) {
@@ -215,7 +215,7 @@ final class CloseTest {
     void aClosedClientIsForgotten() throws Exception {
         try (ScriptedServer server = new ScriptedServer(WELL)) {
             WeakReference<WebSocketTransport> gone = usedAndClosed(server);
-            Waiting.await().until(() -> {
+            AwaitilityDefaults.await().until(() -> {
                 System.gc();
                 return gone.refersTo(null);
             });
@@ -223,8 +223,8 @@ final class CloseTest {
     }
 
     private static WeakReference<WebSocketTransport> usedAndClosed(ScriptedServer server) throws Exception {
-        try (WebSocketTransport client = Clients.of(server)) {
-            assertThat(result(call(client, Clients.READ))).isEqualTo("done");
+        try (WebSocketTransport client = TransportFixtures.of(server)) {
+            assertThat(result(call(client, TransportFixtures.READ))).isEqualTo("done");
             return new WeakReference<>(client);
         }
     }

@@ -1,11 +1,11 @@
 package io.synap.client.websocket;
 
-import static io.synap.client.websocket.Clients.call;
-import static io.synap.client.websocket.Clients.failure;
-import static io.synap.client.websocket.Clients.result;
+import static io.synap.client.websocket.TransportFixtures.call;
+import static io.synap.client.websocket.TransportFixtures.failure;
+import static io.synap.client.websocket.TransportFixtures.result;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.client.Waiting;
+import io.synap.client.AwaitilityDefaults;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.error.UnavailableException;
@@ -57,12 +57,12 @@ final class ConnectTest {
         try (ScriptedServer bad = new ScriptedServer(script);
                 ScriptedServer good = new ScriptedServer(WELL)) {
             try (WebSocketTransport client = timer.client(bad.uri(), good.uri())) {
-                assertThat(result(call(client, Clients.WRITE))).isEqualTo("done");
+                assertThat(result(call(client, TransportFixtures.WRITE))).isEqualTo("done");
             }
             try (WebSocketTransport client = timer.client(bad.uri())) {
                 // One attempt was that of the other client, and the second has failed when the third begins.
                 bad.awaitAccepted(3);
-                return notConnected(client, Clients.ONCE, Clients.DEADLINE);
+                return notConnected(client, TransportFixtures.ONCE, TransportFixtures.DEADLINE);
             }
         }
     }
@@ -74,9 +74,9 @@ final class ConnectTest {
         try (ServerSocket peer = new ServerSocket(0, 1, loopback);
                 Socket held = new Socket(loopback, peer.getLocalPort(), loopback, 0);
                 WebSocketTransport client = timer.client(URI.create("ws://127.0.0.1:" + held.getLocalPort() + "/ws"))) {
-            Waiting.await().until(() -> client.outbound.notConnected().detail().contains("cannot connect"));
-            for (Command each : List.of(Clients.READ, Clients.WRITE, Clients.ONCE)) {
-                assertThat(notConnected(client, each, Clients.DEADLINE))
+            AwaitilityDefaults.await().until(() -> client.outbound.notConnected().detail().contains("cannot connect"));
+            for (Command each : List.of(TransportFixtures.READ, TransportFixtures.WRITE, TransportFixtures.ONCE)) {
+                assertThat(notConnected(client, each, TransportFixtures.DEADLINE))
                         .contains("127.0.0.1:" + held.getLocalPort(), "refused");
             }
         }
@@ -86,7 +86,7 @@ final class ConnectTest {
     void aNameMayHaveAddressesWhereNobodyListens() throws Exception {
         Connection.Owner nobody = new Connection.Owner() {
             @Override
-            public void answered(Flight flight) {}
+            public void answered(OutboundCall flight) {}
 
             @Override
             public void event(WireEvent event) {}
@@ -96,8 +96,8 @@ final class ConnectTest {
         };
         try (ScriptedServer server =
                 new ScriptedServer(wire -> wire.performHandshake().ignoreAll())) {
-            Dialer dialer =
-                    new Dialer(nobody, 4, TimeUnit.SECONDS.toNanos(20), TlsFiles.NONE, WebSocketOptions.ANONYMOUS);
+            WebSocketDialer dialer =
+                    new WebSocketDialer(nobody, 4, TimeUnit.SECONDS.toNanos(20), TlsFiles.NONE, WebSocketOptions.ANONYMOUS);
             Connection connection =
                     dialer.dial(server.uri(), InetAddress.getByName("127.0.0.2"), InetAddress.getLoopbackAddress());
             connection.abort();
@@ -124,11 +124,11 @@ final class ConnectTest {
         };
         Logger logger = Logger.getLogger(WebSocketTransport.class.getName());
         logger.addHandler(log);
-        try (ScriptedServer server = new ScriptedServer(ServerWire::reset);
+        try (ScriptedServer server = new ScriptedServer(ScriptedServerConnection::reset);
                 WebSocketTransport client = timer.client(server.uri())) {
             URI uri = server.uri();
             server.awaitAccepted(5);
-            assertThat(notConnected(client, Clients.READ, Clients.DEADLINE)).contains("cannot connect");
+            assertThat(notConnected(client, TransportFixtures.READ, TransportFixtures.DEADLINE)).contains("cannot connect");
             assertThat(warnings.stream().filter(each -> each.contains(uri.toString())))
                     .singleElement()
                     .asString()
@@ -140,16 +140,16 @@ final class ConnectTest {
 
     @Test
     void aHandshakeWithoutAnAnswerTimesOut() throws Exception {
-        Duration deadline = Clients.CONNECT_TIMEOUT.multipliedBy(2);
-        try (ScriptedServer silent = new ScriptedServer(ServerWire::ignoreAll);
+        Duration deadline = TransportFixtures.CONNECT_TIMEOUT.multipliedBy(2);
+        try (ScriptedServer silent = new ScriptedServer(ScriptedServerConnection::ignoreAll);
                 ScriptedServer good = new ScriptedServer(WELL);
                 WebSocketTransport withBoth = timer.client(silent.uri(), good.uri());
                 WebSocketTransport withOne = timer.client(silent.uri())) {
             silent.awaitAccepted(2);
-            timer.expire(Clients.CONNECT_TIMEOUT);
-            assertThat(result(call(withBoth, Clients.WRITE, deadline))).isEqualTo("done");
+            timer.expire(TransportFixtures.CONNECT_TIMEOUT);
+            assertThat(result(call(withBoth, TransportFixtures.WRITE, deadline))).isEqualTo("done");
             silent.awaitAccepted(3);
-            assertThat(notConnected(withOne, Clients.ONCE, deadline)).contains("the handshake timed out");
+            assertThat(notConnected(withOne, TransportFixtures.ONCE, deadline)).contains("the handshake timed out");
         }
     }
 
@@ -199,7 +199,7 @@ final class ConnectTest {
         };
         try (ScriptedServer server = new ScriptedServer(hinting);
                 WebSocketTransport client = timer.client(server.uri())) {
-            assertThat(result(call(client, Clients.READ))).isEqualTo("done");
+            assertThat(result(call(client, TransportFixtures.READ))).isEqualTo("done");
             assertThat(server.accepted()).isEqualTo(1);
         }
     }
@@ -235,15 +235,15 @@ final class ConnectTest {
         };
         try (ScriptedServer server = new ScriptedServer(once, refuses, refuses, refuses, refuses, WELL);
                 WebSocketTransport client = timer.client(server.uri())) {
-            assertThat(result(call(client, Clients.ONCE))).isEqualTo("done");
-            assertThat(result(call(client, Clients.READ))).isEqualTo("done");
+            assertThat(result(call(client, TransportFixtures.ONCE))).isEqualTo("done");
+            assertThat(result(call(client, TransportFixtures.READ))).isEqualTo("done");
             assertThat(server.accepted()).isEqualTo(6);
         }
     }
 
     @Test
     void pausesBetweenRoundsDoubleAndHalfOfThemIsRandom() {
-        Backoff backoff = new Backoff(2, 50, 1000, new SplittableRandom(1));
+        ReconnectBackoff backoff = new ReconnectBackoff(2, 50, 1000, new SplittableRandom(1));
         long[] bounds = {50, 100, 200, 400, 800, 1000, 1000};
         for (long bound : bounds) {
             assertThat(backoff.failed()).as("within a round").isZero();

@@ -21,7 +21,7 @@ final class FramesTest {
     private static final System.Logger LOG = System.getLogger(FramesTest.class.getName());
 
     /** Stores the messages. */
-    private static final class Kept implements FrameInput.Sink {
+    private static final class Kept implements WebSocketFrameInput.Sink {
         final List<byte[]> messages = new ArrayList<>();
         final List<byte[]> pings = new ArrayList<>();
 
@@ -82,26 +82,26 @@ final class FramesTest {
                 random.nextBytes(message);
                 messages.add(message);
                 int at = 0;
-                int opcode = Opcode.BINARY;
+                int opcode = WebSocketOpcode.BINARY;
                 while (random.nextInt(3) == 0) {
                     int more = random.nextInt(message.length - at + 1);
                     sent.writeBytes(frame(opcode, Arrays.copyOfRange(message, at, at + more)));
                     at += more;
-                    opcode = Opcode.CONTINUATION;
+                    opcode = WebSocketOpcode.CONTINUATION;
                     if (random.nextBoolean()) {
-                        sent.writeBytes(frame(0x80 | Opcode.PING, new byte[] {(byte) pings++}));
+                        sent.writeBytes(frame(0x80 | WebSocketOpcode.PING, new byte[] {(byte) pings++}));
                     }
                 }
                 sent.writeBytes(frame(0x80 | opcode, Arrays.copyOfRange(message, at, message.length)));
             }
-            sent.writeBytes(frame(0x80 | Opcode.CLOSE, new byte[] {3, (byte) 0xe9, 'b', 'y', 'e'}));
+            sent.writeBytes(frame(0x80 | WebSocketOpcode.CLOSE, new byte[] {3, (byte) 0xe9, 'b', 'y', 'e'}));
             Kept kept = new Kept();
-            FrameInput.Closing closing = new FrameInput(inPieces(sent.toByteArray(), random), kept).readAll();
+            WebSocketFrameInput.Closing closing = new WebSocketFrameInput(inPieces(sent.toByteArray(), random), kept).readAll();
             assertThat(kept.messages.toArray(byte[][]::new))
                     .as("seed %d round %d", seed, round)
                     .isDeepEqualTo(messages.toArray(byte[][]::new));
             assertThat(kept.pings).hasSize(pings);
-            assertThat(closing).isEqualTo(new FrameInput.Closing(1001, "bye"));
+            assertThat(closing).isEqualTo(new WebSocketFrameInput.Closing(1001, "bye"));
         }
     }
 
@@ -120,12 +120,12 @@ final class FramesTest {
             {(byte) 0x82, 127, -1, 0, 0, 0, 0, 0, 0, 0}
         };
         for (byte[] each : wrong) {
-            assertThatThrownBy(() -> new FrameInput(new ByteArrayInputStream(each), new Kept()).readAll())
+            assertThatThrownBy(() -> new WebSocketFrameInput(new ByteArrayInputStream(each), new Kept()).readAll())
                     .as(Arrays.toString(each))
                     .isInstanceOf(ProtocolException.class);
         }
         assertThatThrownBy(() ->
-                        new FrameInput(new ByteArrayInputStream(new byte[] {(byte) 0x82, 5, 1}), new Kept()).readAll())
+                        new WebSocketFrameInput(new ByteArrayInputStream(new byte[] {(byte) 0x82, 5, 1}), new Kept()).readAll())
                 .isInstanceOf(EOFException.class);
     }
 
@@ -134,10 +134,10 @@ final class FramesTest {
         for (int length : new int[] {0, 1, 7, 8, 125, 126, 127, 65_535, 65_536, 200_001}) {
             byte[] content = new byte[length];
             new Random(length).nextBytes(content);
-            byte[] room = new byte[FrameOutput.HEAD_BYTES_MAX + length];
-            System.arraycopy(content, 0, room, FrameOutput.HEAD_BYTES_MAX, length);
+            byte[] room = new byte[WebSocketFrameOutput.HEAD_BYTES_MAX + length];
+            System.arraycopy(content, 0, room, WebSocketFrameOutput.HEAD_BYTES_MAX, length);
             ByteArrayOutputStream out = new ByteArrayOutputStream();
-            new FrameOutput(out, new SecureRandom()).message(room, room.length);
+            new WebSocketFrameOutput(out, new SecureRandom()).message(room, room.length);
 
             byte[] frame = out.toByteArray();
             int head = length < 126 ? 2 : length < 65_536 ? 4 : 10;
@@ -154,6 +154,6 @@ final class FramesTest {
 
     @Test
     void theAnswerToAKeyIsThatOfTheRfc() {
-        assertThat(Handshake.answer("dGhlIHNhbXBsZSBub25jZQ==")).isEqualTo("s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
+        assertThat(WebSocketClientHandshake.answer("dGhlIHNhbXBsZSBub25jZQ==")).isEqualTo("s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
     }
 }

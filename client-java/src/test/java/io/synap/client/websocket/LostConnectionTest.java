@@ -1,11 +1,11 @@
 package io.synap.client.websocket;
 
-import static io.synap.client.websocket.Clients.call;
-import static io.synap.client.websocket.Clients.failure;
-import static io.synap.client.websocket.Clients.result;
+import static io.synap.client.websocket.TransportFixtures.call;
+import static io.synap.client.websocket.TransportFixtures.failure;
+import static io.synap.client.websocket.TransportFixtures.result;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.client.Waiting;
+import io.synap.client.AwaitilityDefaults;
 import io.synap.client.error.IndeterminateException;
 import io.synap.client.error.InvalidRequestException;
 import io.synap.client.error.SynapClientException;
@@ -45,10 +45,10 @@ final class LostConnectionTest {
             ending.serve(wire);
         };
         try (ScriptedServer server = new ScriptedServer(first, WELL);
-                WebSocketTransport client = Clients.of(server)) {
-            Call<Value> read = call(client, Clients.READ);
-            Call<Value> write = call(client, Clients.WRITE);
-            Call<Value> once = call(client, Clients.ONCE);
+                WebSocketTransport client = TransportFixtures.of(server)) {
+            Call<Value> read = call(client, TransportFixtures.READ);
+            Call<Value> write = call(client, TransportFixtures.WRITE);
+            Call<Value> once = call(client, TransportFixtures.ONCE);
             sent.countDown();
             SynapClientException failure = failure(once);
             assertThat(failure).isInstanceOf(IndeterminateException.class);
@@ -69,12 +69,12 @@ final class LostConnectionTest {
 
     @Test
     void theServerEndsIt() throws Exception {
-        endsAndIsMadeAgain(ServerWire::end);
+        endsAndIsMadeAgain(ScriptedServerConnection::end);
     }
 
     @Test
     void theConnectionIsReset() throws Exception {
-        endsAndIsMadeAgain(ServerWire::reset);
+        endsAndIsMadeAgain(ScriptedServerConnection::reset);
     }
 
     @Test
@@ -98,7 +98,7 @@ final class LostConnectionTest {
     @Test
     void theServerSendsAFrameThatIsNoProtobuf() throws Exception {
         endsAndIsMadeAgain(wire -> {
-            wire.frame(Opcode.BINARY, new byte[] {10, 120, 1});
+            wire.frame(WebSocketOpcode.BINARY, new byte[] {10, 120, 1});
             wire.ignoreAll();
         });
     }
@@ -106,7 +106,7 @@ final class LostConnectionTest {
     @Test
     void theServerSendsText() throws Exception {
         endsAndIsMadeAgain(wire -> {
-            wire.frame(Opcode.TEXT, new byte[] {'{', '}'});
+            wire.frame(WebSocketOpcode.TEXT, new byte[] {'{', '}'});
             wire.ignoreAll();
         });
     }
@@ -132,11 +132,11 @@ final class LostConnectionTest {
         CountDownLatch received = new CountDownLatch(3);
         try (ScriptedServer server = new ScriptedServer(ScriptedServer.ignoring(received));
                 WebSocketTransport client = timer.client(server.uri())) {
-            Call<Value> read = call(client, Clients.READ);
-            Call<Value> write = call(client, Clients.WRITE);
-            Call<Value> once = call(client, Clients.ONCE);
+            Call<Value> read = call(client, TransportFixtures.READ);
+            Call<Value> write = call(client, TransportFixtures.WRITE);
+            Call<Value> once = call(client, TransportFixtures.ONCE);
             await(received);
-            timer.expire(Clients.DEADLINE);
+            timer.expire(TransportFixtures.DEADLINE);
             assertThat(failure(read)).isInstanceOf(UnavailableException.class);
             assertThat(failure(write)).isInstanceOf(IndeterminateException.class);
             assertThat(failure(once)).isInstanceOf(IndeterminateException.class);
@@ -153,13 +153,13 @@ final class LostConnectionTest {
             wire.next();
             wire.next();
         };
-        try (ScriptedServer server = new ScriptedServer(first, ServerWire::reset);
+        try (ScriptedServer server = new ScriptedServer(first, ScriptedServerConnection::reset);
                 WebSocketTransport client = timer.client(server.uri())) {
-            Call<Value> read = call(client, Clients.READ);
-            Call<Value> write = call(client, Clients.WRITE);
+            Call<Value> read = call(client, TransportFixtures.READ);
+            Call<Value> write = call(client, TransportFixtures.WRITE);
             server.awaitAccepted(2);
-            Call<Value> once = call(client, Clients.ONCE);
-            timer.expire(Clients.DEADLINE);
+            Call<Value> once = call(client, TransportFixtures.ONCE);
+            timer.expire(TransportFixtures.DEADLINE);
             assertThat(failure(write)).isInstanceOf(IndeterminateException.class);
             assertThat(failure(read)).isInstanceOf(UnavailableException.class);
             assertThat(failure(once)).isInstanceOf(UnavailableException.class);
@@ -172,7 +172,7 @@ final class LostConnectionTest {
         CountDownLatch received = new CountDownLatch(1);
         try (ScriptedServer server = new ScriptedServer(ScriptedServer.ignoring(received), WELL);
                 WebSocketTransport client = timer.client(silence, server.uri())) {
-            Call<Value> write = call(client, Clients.WRITE);
+            Call<Value> write = call(client, TransportFixtures.WRITE);
             await(received);
             timer.expire(silence);
             assertThat(result(write)).isEqualTo("done");
@@ -182,24 +182,24 @@ final class LostConnectionTest {
 
     @Test
     void aServerThatAnswersPingsIsNotSilentAndItsOwnAreAnswered() throws Exception {
-        BlockingQueue<ServerWire> wires = new LinkedBlockingQueue<>(10);
+        BlockingQueue<ScriptedServerConnection> wires = new LinkedBlockingQueue<>(10);
         Script patient = wire -> {
             wires.add(wire.performHandshake());
-            wire.frame(Opcode.PING, new byte[] {'a', 'b'});
+            wire.frame(WebSocketOpcode.PING, new byte[] {'a', 'b'});
             while (true) {
                 wire.next();
             }
         };
         try (ScriptedServer server = new ScriptedServer(patient);
-                WebSocketTransport client = timer.client(Clients.DEADLINE, server.uri())) {
+                WebSocketTransport client = timer.client(TransportFixtures.DEADLINE, server.uri())) {
             assertThat(wires.take().pongs().take()).isEqualTo("ab");
             Connection connection = Objects.requireNonNull(client.outbound.connection());
             long alive = connection.aliveNanos();
-            long silenceEnd = alive + Clients.DEADLINE.toNanos();
+            long silenceEnd = alive + TransportFixtures.DEADLINE.toNanos();
             timer.set(silenceEnd);
-            Waiting.await().until(() -> connection.aliveNanos() > alive);
+            AwaitilityDefaults.await().until(() -> connection.aliveNanos() > alive);
 
-            Call<Value> read = new Call<>(Clients.READ, Arguments.none(), WireValue::tree, silenceEnd + 1);
+            Call<Value> read = new Call<>(TransportFixtures.READ, Arguments.none(), WireValue::tree, silenceEnd + 1);
             timer.set(silenceEnd + 1);
             client.send(read);
             assertThat(failure(read).code()).isEqualTo("DEADLINE_PASSED");
@@ -222,17 +222,17 @@ final class LostConnectionTest {
         Script second = wire -> {
             wire.performHandshake();
             for (int i = 0; i < calls; i++) {
-                Asked asked = wire.next();
+                CapturedRequest asked = wire.next();
                 numbers.add(asked.number());
                 wire.answer(asked.id());
             }
             wire.answerAll();
         };
         try (ScriptedServer server = new ScriptedServer(takes, takes, takes, second);
-                WebSocketTransport client = Clients.of(server)) {
+                WebSocketTransport client = TransportFixtures.of(server)) {
             List<Call<Value>> all = new ArrayList<>();
             for (int i = 0; i < calls; i++) {
-                all.add(call(client, Clients.WRITE));
+                all.add(call(client, TransportFixtures.WRITE));
                 if (i == calls / 2) {
                     await(some);
                 }
@@ -251,13 +251,13 @@ final class LostConnectionTest {
     @Test
     void onlyTheCallThatIsTooLargeFailsAtOnce() throws Exception {
         try (ScriptedServer server = new ScriptedServer(WELL);
-                WebSocketTransport client = Clients.of(server)) {
+                WebSocketTransport client = TransportFixtures.of(server)) {
             Call<Value> large = large(5 * 1024 * 1024);
             client.send(large);
             assertThat(large).isDone();
             assertThat(failure(large)).isInstanceOf(InvalidRequestException.class);
             assertThat(failure(large).code()).isEqualTo("BODY_TOO_LARGE");
-            assertThat(result(call(client, Clients.WRITE))).isEqualTo("done");
+            assertThat(result(call(client, TransportFixtures.WRITE))).isEqualTo("done");
         }
     }
 
@@ -265,14 +265,14 @@ final class LostConnectionTest {
     void aCallThatIsTooLargeForTheServerIsNotRepeated() throws Exception {
         Script strict = wire -> {
             wire.performHandshake();
-            Asked first = wire.next();
-            Asked second = wire.next();
+            CapturedRequest first = wire.next();
+            CapturedRequest second = wire.next();
             assertThat(List.of(first.command(), second.command())).contains("kv.get");
             wire.close(1009);
         };
         try (ScriptedServer server = new ScriptedServer(strict, WELL);
-                WebSocketTransport client = Clients.of(server)) {
-            Call<Value> small = call(client, Clients.READ);
+                WebSocketTransport client = TransportFixtures.of(server)) {
+            Call<Value> small = call(client, TransportFixtures.READ);
             Call<Value> large = large(1024 * 1024);
             client.send(large);
             assertThat(failure(large)).isInstanceOf(InvalidRequestException.class);
@@ -283,7 +283,7 @@ final class LostConnectionTest {
 
     private static Call<Value> large(int bytes) {
         return new Call<>(
-                Clients.WRITE,
+                TransportFixtures.WRITE,
                 Arguments.none().bytes("value", new byte[bytes]),
                 WireValue::tree,
                 System.nanoTime() + TimeUnit.SECONDS.toNanos(20));

@@ -14,7 +14,7 @@ final class ManualTimer {
 
     WebSocketTransport client(Duration silence, URI... endpoints) {
         return new WebSocketTransport(
-                Clients.options(List.of(endpoints), 64, silence), Clients.DEADLINE, List.of(), () -> nanos);
+                TransportFixtures.options(List.of(endpoints), 64, silence), TransportFixtures.DEADLINE, List.of(), () -> nanos);
     }
 
     /** Expires the timeouts of this length that have begun, but no later ones. */

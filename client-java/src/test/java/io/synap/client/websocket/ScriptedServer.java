@@ -1,6 +1,6 @@
 package io.synap.client.websocket;
 
-import io.synap.client.Waiting;
+import io.synap.client.AwaitilityDefaults;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -19,7 +19,7 @@ final class ScriptedServer implements AutoCloseable {
     /** Handles a connection, which is closed afterwards. */
     @FunctionalInterface
     interface Script {
-        void serve(ServerWire wire) throws IOException;
+        void serve(ScriptedServerConnection wire) throws IOException;
     }
 
     private final ServerSocket listening;
@@ -68,7 +68,7 @@ final class ScriptedServer implements AutoCloseable {
     private static void serve(Socket socket, Script script) {
         try (socket) {
             socket.setTcpNoDelay(true);
-            script.serve(new ServerWire(socket));
+            script.serve(new ScriptedServerConnection(socket));
         } catch (IOException gone) {
             // The client has left, which scripts wait for.
         }
@@ -79,7 +79,7 @@ final class ScriptedServer implements AutoCloseable {
     }
 
     void awaitAccepted(int connections) {
-        Waiting.await().until(() -> accepted() >= connections);
+        AwaitilityDefaults.await().until(() -> accepted() >= connections);
     }
 
     /** The number of connections so far. */

@@ -36,7 +36,7 @@ final class TraceparentTest {
     private static Optional<String> sent(ClientOptions options) throws Exception {
         CompletableFuture<Optional<String>> received = new CompletableFuture<>();
         try (ScriptedServer server = new ScriptedServer(wire -> {
-                    Asked call = wire.performHandshake().next();
+                    CapturedRequest call = wire.performHandshake().next();
                     received.complete(Optional.ofNullable(call.traceparent()));
                     wire.answer(call.id());
                     wire.answerAll();

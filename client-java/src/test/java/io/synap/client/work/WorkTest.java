@@ -1,6 +1,6 @@
 package io.synap.client.work;
 
-import static io.synap.client.Waiting.await;
+import static io.synap.client.AwaitilityDefaults.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

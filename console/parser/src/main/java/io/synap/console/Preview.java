@@ -1,12 +1,12 @@
 package io.synap.console;
 
-import io.synap.analysis.parse.Entries;
-import io.synap.analysis.parse.Entry;
-import io.synap.analysis.parse.LineReader;
-import io.synap.analysis.parse.Received;
-import io.synap.analysis.parse.StreamParser;
-import io.synap.analysis.store.Batch;
-import io.synap.analysis.upload.LogText;
+import io.synap.analysis.parse.MultilineDetector;
+import io.synap.analysis.parse.ParsedLogEntry;
+import io.synap.analysis.parse.LogLineReader;
+import io.synap.analysis.parse.RawLogLine;
+import io.synap.analysis.parse.LogStreamParser;
+import io.synap.analysis.store.RawLineBatch;
+import io.synap.analysis.upload.UploadedLogText;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayInputStream;
@@ -40,9 +40,9 @@ public final class Preview {
         void fail(String reason);
     }
 
-    private final StreamParser parser = new StreamParser("");
-    private final Entries entries = new Entries();
-    private final List<Received> batch = new ArrayList<>();
+    private final LogStreamParser parser = new LogStreamParser("");
+    private final MultilineDetector entries = new MultilineDetector();
+    private final List<RawLogLine> batch = new ArrayList<>();
     private final long nowMillis;
     private final Receiver receiver;
     private long chars;
@@ -62,7 +62,7 @@ public final class Preview {
     }
 
     private void run(byte[] file, int bytesMax, int linesMax) {
-        try (LogText text = new LogText(new ByteArrayInputStream(file), bytesMax)) {
+        try (UploadedLogText text = new UploadedLogText(new ByteArrayInputStream(file), bytesMax)) {
             boolean isWhole = read(text.lines(), linesMax);
             flush();
             receiver.end(isWhole, cutLines);
@@ -80,16 +80,16 @@ public final class Preview {
     }
 
     /** What is learned from lines depends on their batches, so these end where the server ends them. */
-    private boolean read(LineReader lines, int linesMax) throws IOException {
+    private boolean read(LogLineReader lines, int linesMax) throws IOException {
         int count = 0;
         for (String line = lines.next(); line != null; line = lines.next()) {
             if (count++ == linesMax) {
                 return false;
             }
-            if (Batch.isFull(batch.size(), chars, entries.continues(line))) {
+            if (RawLineBatch.isFull(batch.size(), chars, entries.continues(line))) {
                 flush();
             }
-            batch.add(Received.of(line));
+            batch.add(RawLogLine.of(line));
             chars += line.length();
             cutLines = (int) lines.cutLines();
         }
@@ -98,7 +98,7 @@ public final class Preview {
 
     private void flush() {
         ZoneId replacedBySubstitutes = ZoneOffset.UTC;
-        for (Entry each : parser.parse(batch, replacedBySubstitutes, nowMillis)) {
+        for (ParsedLogEntry each : parser.parse(batch, replacedBySubstitutes, nowMillis)) {
             long millis = each.timeNanos() / NANOS_PER_MILLI;
             receiver.entry(
                     each.body(), each.message(), (double) millis, each.level().text(), each.format(), each.lines());

@@ -1,6 +1,6 @@
 package io.synap.engine.family;
 
-import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.KeyValueEntry;
 
 /**
  * Receives the entries, messages or events that an operation returns, by their address. It runs under the shard's lock.
@@ -10,7 +10,7 @@ public interface ValueSink {
     /** Ignores everything, for callers that need no values. */
     ValueSink NONE = entry -> {};
 
-    /** Receives the entry, see {@link Entry}, or other object that the operation returns; valid during the call. */
+    /** Receives the entry, see {@link KeyValueEntry}, or other object that the operation returns; valid during the call. */
     void value(long entry);
 
     /**

@@ -1,7 +1,7 @@
 package io.synap.engine.index;
 
 import io.synap.engine.memory.KeyHash;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.lang.foreign.Arena;
 import java.util.Arrays;
 import java.util.TreeMap;
@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
  * A table of a few thousand named objects. It finds them by a name in native memory without allocation, and lists them
  * in the order of names. Confined to its shard's lock.
  */
-public final class NameTable<T extends Named> {
+public final class NameTable<T extends NameTableEntry> {
     private static final int SLOTS_MIN = 16;
 
     private final long seed;
     private final TreeMap<byte[], T> sorted = new TreeMap<>(Arrays::compareUnsigned);
     /** Open addressing with linear probing, at most half full; {@code hashes} contains the hash of each slot. */
-    private @Nullable Named[] slots = new Named[SLOTS_MIN];
+    private @Nullable NameTableEntry[] slots = new NameTableEntry[SLOTS_MIN];
 
     private long[] hashes = new long[SLOTS_MIN];
 
@@ -36,11 +36,11 @@ public final class NameTable<T extends Named> {
         long hash = KeyHash.hash(name, length, seed);
         int mask = slots.length - 1;
         for (int at = (int) hash & mask; ; at = (at + 1) & mask) {
-            Named there = slots[at];
+            NameTableEntry there = slots[at];
             if (there == null) {
                 return null;
             }
-            if (hashes[at] == hash && Memory.same(name, length, there.name())) {
+            if (hashes[at] == hash && RawMemory.same(name, length, there.name())) {
                 return (T) there;
             }
         }
@@ -71,7 +71,7 @@ public final class NameTable<T extends Named> {
         int at = hole;
         while (true) {
             at = (at + 1) & mask;
-            Named next = slots[at];
+            NameTableEntry next = slots[at];
             if (next == null) {
                 break;
             }
@@ -87,33 +87,33 @@ public final class NameTable<T extends Named> {
 
     public void clear() {
         sorted.clear();
-        slots = new Named[SLOTS_MIN];
+        slots = new NameTableEntry[SLOTS_MIN];
         hashes = new long[SLOTS_MIN];
     }
 
-    private long hashOf(Named named) {
+    private long hashOf(NameTableEntry named) {
         byte[] name = named.name();
         try (Arena arena = Arena.ofConfined()) {
             long address = arena.allocate(Math.max(1, name.length)).address();
-            Memory.copy(name, 0, address, name.length);
+            RawMemory.copy(name, 0, address, name.length);
             return KeyHash.hash(address, name.length, seed);
         }
     }
 
     private void grow() {
-        @Nullable Named[] before = slots;
+        @Nullable NameTableEntry[] before = slots;
         long[] beforeHashes = hashes;
-        slots = new Named[2 * before.length];
+        slots = new NameTableEntry[2 * before.length];
         hashes = new long[2 * before.length];
         for (int i = 0; i < before.length; i++) {
-            Named named = before[i];
+            NameTableEntry named = before[i];
             if (named != null) {
                 place(beforeHashes[i], named);
             }
         }
     }
 
-    private void place(long hash, Named named) {
+    private void place(long hash, NameTableEntry named) {
         int mask = slots.length - 1;
         int at = (int) hash & mask;
         while (slots[at] != null) {

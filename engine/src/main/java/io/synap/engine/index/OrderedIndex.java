@@ -1,6 +1,6 @@
 package io.synap.engine.index;
 
-import io.synap.engine.memory.Slab;
+import io.synap.engine.memory.SlabAllocator;
 
 /**
  * Items in the order of (major, minor), two signed numbers, each with a payload: a B+ tree of 4 KiB nodes outside the
@@ -14,8 +14,8 @@ import io.synap.engine.memory.Slab;
  * one; an empty node is freed. A tree of one node uses a block of about its size, so small trees cost little memory.
  */
 public final class OrderedIndex {
-    private static final int MERGE_BELOW = OrderedNode.ITEMS_MAX / 3;
-    private static final int MERGED_MAX = OrderedNode.ITEMS_MAX * 3 / 4;
+    private static final int MERGE_BELOW = OrderedIndexNode.ITEMS_MAX / 3;
+    private static final int MERGED_MAX = OrderedIndexNode.ITEMS_MAX * 3 / 4;
     private static final int ROOM_MIN = 4;
 
     /** The result of {@link #seek}. Confined to its owner; reused. */
@@ -25,14 +25,14 @@ public final class OrderedIndex {
         public long payload;
     }
 
-    private final Slab slab;
+    private final SlabAllocator slab;
     private long root;
     /** The number of levels above the leaves. */
     private int height;
     /** How many items fit into the root. */
     private int room;
 
-    public OrderedIndex(Slab slab) {
+    public OrderedIndex(SlabAllocator slab) {
         this.slab = slab;
     }
 
@@ -42,17 +42,17 @@ public final class OrderedIndex {
 
     /** The lowest major, or Long.MAX_VALUE if the index is empty. */
     public long firstMajor() {
-        return root == 0 ? Long.MAX_VALUE : OrderedNode.major(firstLeaf(), 0);
+        return root == 0 ? Long.MAX_VALUE : OrderedIndexNode.major(firstLeaf(), 0);
     }
 
     /** The minor of the first item; the index must not be empty. */
     public long firstMinor() {
-        return OrderedNode.minor(firstLeaf(), 0);
+        return OrderedIndexNode.minor(firstLeaf(), 0);
     }
 
     /** The payload of the first item; the index must not be empty. */
     public long firstPayload() {
-        return OrderedNode.payload(firstLeaf(), 0);
+        return OrderedIndexNode.payload(firstLeaf(), 0);
     }
 
     /**
@@ -63,15 +63,15 @@ public final class OrderedIndex {
     public void insert(long major, long minor, long payload) {
         if (root == 0) {
             resize(ROOM_MIN);
-        } else if (height == 0 && OrderedNode.count(root) == room && room < OrderedNode.ITEMS_MAX) {
+        } else if (height == 0 && OrderedIndexNode.count(root) == room && room < OrderedIndexNode.ITEMS_MAX) {
             resize(2 * room);
         }
         long right = insert(root, height, major, minor, payload);
         if (right != 0) {
             long left = root;
-            root = newNode(OrderedNode.ITEMS_MAX);
+            root = newNode(OrderedIndexNode.ITEMS_MAX);
             height++;
-            OrderedNode.insert(root, 0, Long.MIN_VALUE, Long.MIN_VALUE, left);
+            OrderedIndexNode.insert(root, 0, Long.MIN_VALUE, Long.MIN_VALUE, left);
             insertChild(root, 1, right);
         }
     }
@@ -81,13 +81,13 @@ public final class OrderedIndex {
         if (root == 0 || !remove(root, height, major, minor)) {
             return false;
         }
-        while (height > 0 && OrderedNode.count(root) == 1) {
-            long only = OrderedNode.payload(root, 0);
+        while (height > 0 && OrderedIndexNode.count(root) == 1) {
+            long only = OrderedIndexNode.payload(root, 0);
             slab.free(root);
             root = only;
             height--;
         }
-        int count = OrderedNode.count(root);
+        int count = OrderedIndexNode.count(root);
         if (count == 0) {
             slab.free(root);
             root = 0;
@@ -99,11 +99,11 @@ public final class OrderedIndex {
 
     /** Changes the size of the only node, if there is one. */
     private void resize(int wanted) {
-        room = Math.min(wanted, OrderedNode.ITEMS_MAX);
+        room = Math.min(wanted, OrderedIndexNode.ITEMS_MAX);
         long before = root;
         root = newNode(room);
         if (before != 0) {
-            OrderedNode.move(before, 0, root);
+            OrderedIndexNode.move(before, 0, root);
             slab.free(before);
         }
     }
@@ -114,20 +114,20 @@ public final class OrderedIndex {
     }
 
     private static boolean seek(long node, int level, long major, long minor, Item found) {
-        int count = OrderedNode.count(node);
+        int count = OrderedIndexNode.count(node);
         if (level == 0) {
-            int at = OrderedNode.lowerBound(node, major, minor);
+            int at = OrderedIndexNode.lowerBound(node, major, minor);
             if (at == count) {
                 return false;
             }
-            found.major = OrderedNode.major(node, at);
-            found.minor = OrderedNode.minor(node, at);
-            found.payload = OrderedNode.payload(node, at);
+            found.major = OrderedIndexNode.major(node, at);
+            found.minor = OrderedIndexNode.minor(node, at);
+            found.payload = OrderedIndexNode.payload(node, at);
             return true;
         }
         // Possibly all items of the child are before the pair; then the next child starts with the result.
-        for (int at = OrderedNode.childFor(node, major, minor); at < count; at++) {
-            if (seek(OrderedNode.payload(node, at), level - 1, major, minor, found)) {
+        for (int at = OrderedIndexNode.childFor(node, major, minor); at < count; at++) {
+            if (seek(OrderedIndexNode.payload(node, at), level - 1, major, minor, found)) {
                 return true;
             }
         }
@@ -141,13 +141,13 @@ public final class OrderedIndex {
 
     private static long countBelow(long node, int level, long major) {
         if (level == 0) {
-            return OrderedNode.lowerBound(node, major, Long.MIN_VALUE);
+            return OrderedIndexNode.lowerBound(node, major, Long.MIN_VALUE);
         }
-        int last = OrderedNode.childFor(node, major, Long.MIN_VALUE);
+        int last = OrderedIndexNode.childFor(node, major, Long.MIN_VALUE);
         long count = 0;
         for (int at = 0; at <= last; at++) {
-            long child = OrderedNode.payload(node, at);
-            count += level == 1 && at < last ? OrderedNode.count(child) : countBelow(child, level - 1, major);
+            long child = OrderedIndexNode.payload(node, at);
+            count += level == 1 && at < last ? OrderedIndexNode.count(child) : countBelow(child, level - 1, major);
         }
         return count;
     }
@@ -169,7 +169,7 @@ public final class OrderedIndex {
     private long firstLeaf() {
         long node = root;
         for (int level = height; level > 0; level--) {
-            node = OrderedNode.payload(node, 0);
+            node = OrderedIndexNode.payload(node, 0);
         }
         return node;
     }
@@ -177,97 +177,97 @@ public final class OrderedIndex {
     /** Returns the new right half if the node was split, else 0. */
     private long insert(long node, int level, long major, long minor, long payload) {
         if (level == 0) {
-            int at = OrderedNode.lowerBound(node, major, minor);
-            if (OrderedNode.isAt(node, at, major, minor)) {
+            int at = OrderedIndexNode.lowerBound(node, major, minor);
+            if (OrderedIndexNode.isAt(node, at, major, minor)) {
                 throw new IllegalStateException("two items with major " + major + " and minor " + minor);
             }
             return insertItem(node, at, major, minor, payload);
         }
-        int at = OrderedNode.childFor(node, major, minor);
-        long child = OrderedNode.payload(node, at);
+        int at = OrderedIndexNode.childFor(node, major, minor);
+        long child = OrderedIndexNode.payload(node, at);
         long right = insert(child, level - 1, major, minor, payload);
         return right == 0 ? 0 : insertChild(node, at + 1, right);
     }
 
     private long insertChild(long node, int at, long child) {
-        return insertItem(node, at, OrderedNode.major(child, 0), OrderedNode.minor(child, 0), child);
+        return insertItem(node, at, OrderedIndexNode.major(child, 0), OrderedIndexNode.minor(child, 0), child);
     }
 
     private long insertItem(long node, int at, long major, long minor, long payload) {
-        int count = OrderedNode.count(node);
-        if (count < OrderedNode.ITEMS_MAX) {
-            OrderedNode.insert(node, at, major, minor, payload);
+        int count = OrderedIndexNode.count(node);
+        if (count < OrderedIndexNode.ITEMS_MAX) {
+            OrderedIndexNode.insert(node, at, major, minor, payload);
             return 0;
         }
         // Items usually arrive in rising order, so the left node stays nearly full.
         int kept = at == count ? count - count / 10 : count / 2;
-        long right = newNode(OrderedNode.ITEMS_MAX);
-        OrderedNode.move(node, kept, right);
+        long right = newNode(OrderedIndexNode.ITEMS_MAX);
+        OrderedIndexNode.move(node, kept, right);
         if (at < kept) {
-            OrderedNode.insert(node, at, major, minor, payload);
+            OrderedIndexNode.insert(node, at, major, minor, payload);
         } else {
-            OrderedNode.insert(right, at - kept, major, minor, payload);
+            OrderedIndexNode.insert(right, at - kept, major, minor, payload);
         }
         return right;
     }
 
     private boolean remove(long node, int level, long major, long minor) {
         if (level == 0) {
-            int at = OrderedNode.lowerBound(node, major, minor);
-            if (!OrderedNode.isAt(node, at, major, minor)) {
+            int at = OrderedIndexNode.lowerBound(node, major, minor);
+            if (!OrderedIndexNode.isAt(node, at, major, minor)) {
                 return false;
             }
-            OrderedNode.delete(node, at);
+            OrderedIndexNode.delete(node, at);
             return true;
         }
-        int at = OrderedNode.childFor(node, major, minor);
-        long child = OrderedNode.payload(node, at);
+        int at = OrderedIndexNode.childFor(node, major, minor);
+        long child = OrderedIndexNode.payload(node, at);
         if (!remove(child, level - 1, major, minor)) {
             return false;
         }
-        if (OrderedNode.count(child) < MERGE_BELOW) {
+        if (OrderedIndexNode.count(child) < MERGE_BELOW) {
             shrink(node, at, level - 1);
         }
         return true;
     }
 
     private void shrink(long parent, int at, int childLevel) {
-        long child = OrderedNode.payload(parent, at);
-        if (OrderedNode.count(child) == 0) {
+        long child = OrderedIndexNode.payload(parent, at);
+        if (OrderedIndexNode.count(child) == 0) {
             slab.free(child);
-            OrderedNode.delete(parent, at);
+            OrderedIndexNode.delete(parent, at);
         } else if (!mergeWithNext(parent, at, childLevel) && at > 0) {
             var _ = mergeWithNext(parent, at - 1, childLevel);
         }
     }
 
     private boolean mergeWithNext(long parent, int at, int childLevel) {
-        if (at + 1 >= OrderedNode.count(parent)) {
+        if (at + 1 >= OrderedIndexNode.count(parent)) {
             return false;
         }
-        long left = OrderedNode.payload(parent, at);
-        long right = OrderedNode.payload(parent, at + 1);
-        if (OrderedNode.count(left) + OrderedNode.count(right) > MERGED_MAX) {
+        long left = OrderedIndexNode.payload(parent, at);
+        long right = OrderedIndexNode.payload(parent, at + 1);
+        if (OrderedIndexNode.count(left) + OrderedIndexNode.count(right) > MERGED_MAX) {
             return false;
         }
         if (childLevel > 0) {
             // The right node's first child was not the first before, so it needs its exact bound.
-            OrderedNode.put(
+            OrderedIndexNode.put(
                     right,
                     0,
-                    OrderedNode.major(parent, at + 1),
-                    OrderedNode.minor(parent, at + 1),
-                    OrderedNode.payload(right, 0));
+                    OrderedIndexNode.major(parent, at + 1),
+                    OrderedIndexNode.minor(parent, at + 1),
+                    OrderedIndexNode.payload(right, 0));
         }
-        OrderedNode.move(right, 0, left);
+        OrderedIndexNode.move(right, 0, left);
         slab.free(right);
-        OrderedNode.delete(parent, at + 1);
+        OrderedIndexNode.delete(parent, at + 1);
         return true;
     }
 
     private long newNode(int items) {
-        long node = slab.allocate(OrderedNode.bytes(items));
-        OrderedNode.clear(node);
+        long node = slab.allocate(OrderedIndexNode.bytes(items));
+        OrderedIndexNode.clear(node);
         return node;
     }
 }

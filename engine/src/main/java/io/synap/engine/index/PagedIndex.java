@@ -1,11 +1,11 @@
 package io.synap.engine.index;
 
-import io.synap.engine.image.ImageItems;
-import io.synap.engine.image.ImageUnit;
-import io.synap.engine.image.ImageUnits;
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.memory.SizeClasses;
-import io.synap.engine.memory.Slab;
-import io.synap.protocol.memory.Memory;
+import io.synap.engine.memory.SlabAllocator;
+import io.synap.protocol.memory.RawMemory;
 import java.util.Arrays;
 
 /**
@@ -16,7 +16,7 @@ import java.util.Arrays;
  */
 public final class PagedIndex {
     /** The owner, which knows the content of the blocks. */
-    public interface Tenant {
+    public interface BlockOwner {
         /** The maximum number of bytes that {@link #write} adds for a block. */
         long imageBytes(long block);
 
@@ -24,7 +24,7 @@ public final class PagedIndex {
         long pageBytes();
 
         /** Writes the blocks of a page to an image, see {@link Page#block}. */
-        void write(Page page, ImageItems target);
+        void write(Page page, ShardImageBuffer target);
     }
 
     /** The default number of slots per page. */
@@ -35,9 +35,9 @@ public final class PagedIndex {
 
     private final int shift;
     private final int mask;
-    private final Slab slab;
-    private final ImageUnits units;
-    private final Tenant tenant;
+    private final SlabAllocator slab;
+    private final CopyOnWriteUnitRegistry units;
+    private final BlockOwner blockOwner;
     /** The last image that contains its pages. */
     private long lastImage = Long.MAX_VALUE;
     /**
@@ -50,20 +50,20 @@ public final class PagedIndex {
     private int last;
     private long size;
 
-    public PagedIndex(Slab slab, ImageUnits units, Tenant tenant) {
-        this(slab, units, tenant, PAGE_SLOTS);
+    public PagedIndex(SlabAllocator slab, CopyOnWriteUnitRegistry units, BlockOwner blockOwner) {
+        this(slab, units, blockOwner, PAGE_SLOTS);
     }
 
     /**
      * @param pageSlots the number of slots per page, a power of two: a small number if only a few blocks of a page stay
      * for long
      */
-    public PagedIndex(Slab slab, ImageUnits units, Tenant tenant, int pageSlots) {
+    public PagedIndex(SlabAllocator slab, CopyOnWriteUnitRegistry units, BlockOwner blockOwner, int pageSlots) {
         this.mask = pageSlots - 1;
         this.shift = Integer.bitCount(mask);
         this.slab = slab;
         this.units = units;
-        this.tenant = tenant;
+        this.blockOwner = blockOwner;
     }
 
     /** The number of blocks. */
@@ -83,7 +83,7 @@ public final class PagedIndex {
 
     /**
      * Sets the index aside: images opened from now on do not contain it, images that are open do. It may be emptied
-     * once {@link ImageUnits#isRead} returns false.
+     * once {@link CopyOnWriteUnitRegistry#isRead} returns false.
      *
      * @return the last image that contains it
      */
@@ -95,7 +95,7 @@ public final class PagedIndex {
     /** The block with this number; 0 if there is none. */
     public long get(long number) {
         int at = find(number >>> shift);
-        return at < 0 ? 0 : Memory.getLong(pages[at].slots + slotOffset(number));
+        return at < 0 ? 0 : RawMemory.getLong(pages[at].slots + slotOffset(number));
     }
 
     /** Must be called before each change of the block with this number, which must exist. */
@@ -107,14 +107,14 @@ public final class PagedIndex {
     public void put(long number, long block) {
         Page page = pageFor(number >>> shift);
         units.beforeChange(page);
-        Memory.putLong(page.slots + slotOffset(number), block);
+        RawMemory.putLong(page.slots + slotOffset(number), block);
         page.count++;
         size++;
     }
 
     /** The block with this number has moved to another address, unchanged. */
     public void moved(long number, long block) {
-        Memory.putLong(pages[find(number >>> shift)].slots + slotOffset(number), block);
+        RawMemory.putLong(pages[find(number >>> shift)].slots + slotOffset(number), block);
     }
 
     /** Removes the block with this number, which must exist. */
@@ -122,7 +122,7 @@ public final class PagedIndex {
         int at = find(number >>> shift);
         Page page = pages[at];
         units.beforeChange(page);
-        Memory.putLong(page.slots + slotOffset(number), 0);
+        RawMemory.putLong(page.slots + slotOffset(number), 0);
         size--;
         if (--page.count == 0) {
             slab.free(page.slots);
@@ -143,7 +143,7 @@ public final class PagedIndex {
         while (at < last) {
             Page page = pages[at];
             for (; slot <= mask; slot++) {
-                if (Memory.getLong(page.slots + 8L * slot) != 0) {
+                if (RawMemory.getLong(page.slots + 8L * slot) != 0) {
                     return (page.number << shift) + slot;
                 }
             }
@@ -164,7 +164,7 @@ public final class PagedIndex {
         while (at >= first) {
             Page page = pages[at];
             for (; slot >= 0; slot--) {
-                if (Memory.getLong(page.slots + 8L * slot) != 0) {
+                if (RawMemory.getLong(page.slots + 8L * slot) != 0) {
                     return (page.number << shift) + slot;
                 }
             }
@@ -215,7 +215,7 @@ public final class PagedIndex {
         }
         int bytes = 8 * (mask + 1);
         long slots = slab.allocate(bytes);
-        Memory.fill(slots, bytes, (byte) 0);
+        RawMemory.fill(slots, bytes, (byte) 0);
         Page page = new Page(this, number, slots);
         open(~at, page);
         units.add(page);
@@ -256,7 +256,7 @@ public final class PagedIndex {
     }
 
     /** A range of consecutive numbers with their blocks. */
-    public static final class Page extends ImageUnit {
+    public static final class Page extends CopyOnWriteUnit {
         private final PagedIndex owner;
         private final long number;
         private final long slots;
@@ -285,22 +285,22 @@ public final class PagedIndex {
 
         /** The block in a slot, counted from 0; 0 if there is none. */
         public long block(int slot) {
-            return Memory.getLong(slots + 8L * slot);
+            return RawMemory.getLong(slots + 8L * slot);
         }
 
         @Override
         protected long imageBytes() {
-            long bytes = owner.tenant.pageBytes();
+            long bytes = owner.blockOwner.pageBytes();
             for (int slot = 0; slot < slots(); slot++) {
                 long block = block(slot);
-                bytes += block == 0 ? 0 : owner.tenant.imageBytes(block);
+                bytes += block == 0 ? 0 : owner.blockOwner.imageBytes(block);
             }
             return bytes;
         }
 
         @Override
-        protected void writeTo(ImageItems target) {
-            owner.tenant.write(this, target);
+        protected void writeTo(ShardImageBuffer target) {
+            owner.blockOwner.write(this, target);
         }
 
         @Override

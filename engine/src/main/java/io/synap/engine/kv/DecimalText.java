@@ -1,6 +1,6 @@
 package io.synap.engine.kv;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
@@ -35,17 +35,17 @@ public final class DecimalText {
         if (length == 0 || length > INTEGER_BYTES_MAX) {
             return false;
         }
-        boolean negative = Memory.getByte(address) == '-';
+        boolean negative = RawMemory.getByte(address) == '-';
         int first = negative ? 1 : 0;
         if (length == first) {
             return false;
         }
-        if (Memory.getByte(address + first) == '0') {
+        if (RawMemory.getByte(address + first) == '0') {
             return length == 1;
         }
         long sum = 0;
         for (int i = first; i < length; i++) {
-            int digit = Memory.getByte(address + i) - '0';
+            int digit = RawMemory.getByte(address + i) - '0';
             if (digit < 0 || digit > 9 || sum < (Long.MIN_VALUE + digit) / 10) {
                 return false;
             }
@@ -56,10 +56,10 @@ public final class DecimalText {
 
     /** Parses an integer for which {@link #isInteger} returned true. */
     static long integer(long address, int length) {
-        boolean negative = Memory.getByte(address) == '-';
+        boolean negative = RawMemory.getByte(address) == '-';
         long sum = 0;
         for (int i = negative ? 1 : 0; i < length; i++) {
-            sum = sum * 10 - (Memory.getByte(address + i) - '0');
+            sum = sum * 10 - (RawMemory.getByte(address + i) - '0');
         }
         return negative ? sum : -sum;
     }
@@ -73,11 +73,11 @@ public final class DecimalText {
         int length = number < 0 ? digits + 1 : digits;
         long rest = number;
         for (int i = length - 1; i >= length - digits; i--) {
-            Memory.putByte(target + i, (byte) ('0' + Math.abs(rest % 10)));
+            RawMemory.putByte(target + i, (byte) ('0' + Math.abs(rest % 10)));
             rest /= 10;
         }
         if (number < 0) {
-            Memory.putByte(target, (byte) '-');
+            RawMemory.putByte(target, (byte) '-');
         }
         return length;
     }
@@ -87,7 +87,7 @@ public final class DecimalText {
         if (length > DECIMAL_BYTES_MAX) {
             return "";
         }
-        return new String(Memory.toArray(address, length), StandardCharsets.ISO_8859_1);
+        return new String(RawMemory.toArray(address, length), StandardCharsets.ISO_8859_1);
     }
 
     /** Parses a decimal number; null if the text is not one. */

@@ -1,13 +1,13 @@
 package io.synap.engine.kv;
 
-import io.synap.engine.family.Tally;
+import io.synap.engine.family.SingleWriterCounter;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;
-import io.synap.engine.memory.LargeValues;
+import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.PagePool;
-import io.synap.engine.memory.Slab;
-import io.synap.protocol.memory.Memory;
-import io.synap.protocol.state.Sample;
+import io.synap.engine.memory.SlabAllocator;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.state.DigestSample;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -24,47 +24,47 @@ public final class KeySpace {
     private static final int BURIALS_PER_TIDY = 16;
     private static final int PIECES_ADDRESS_BYTES = 8;
 
-    public final Tally keyCount = new Tally();
-    public final Tally expiringKeyCount = new Tally();
-    public final Tally usedBytes = new Tally();
+    public final SingleWriterCounter keyCount = new SingleWriterCounter();
+    public final SingleWriterCounter expiringKeyCount = new SingleWriterCounter();
+    public final SingleWriterCounter usedBytes = new SingleWriterCounter();
     /** The part of the bytes that belongs to keys with a deadline. */
-    public final Tally expiringBytes = new Tally();
+    public final SingleWriterCounter expiringBytes = new SingleWriterCounter();
 
-    public final KeyTable table;
+    public final KeyHashTable table;
     public final OrderedIndex deadlines;
     /** The hashes whose fields have deadlines, by the earliest one. */
     public final OrderedIndex fieldDeadlines;
 
-    public final Pages pages;
-    public final LargeValues largeValues;
-    public final AccessClock accessClock;
-    public final Images images = new Images();
+    public final BTreePageAllocator pages;
+    public final LargeValueAllocator largeValues;
+    public final LruLfuClock accessClock;
+    public final OpenShardImages images = new OpenShardImages();
 
-    private final Slab entries;
-    private final Slab segments;
-    private final Slab timers;
+    private final SlabAllocator entries;
+    private final SlabAllocator segments;
+    private final SlabAllocator timers;
     /** Content that was removed as a whole and is not freed yet. */
-    private final Queue<Retired> retired = new ArrayDeque<>();
+    private final Queue<LazyFreedKeySpace> retired = new ArrayDeque<>();
 
-    private @Nullable CollectionChanges collections;
+    private @Nullable CollectionOperationExecutor collections;
     /** The number of entries with trees. */
     private long treeCount;
 
-    public KeySpace(PagePool pool, long hashSeed, AccessClock accessClock) {
-        this.entries = new Slab(pool);
-        this.segments = new Slab(pool);
-        this.timers = new Slab(pool);
-        this.largeValues = new LargeValues(pool);
-        this.table = new KeyTable(segments, hashSeed);
+    public KeySpace(PagePool pool, long hashSeed, LruLfuClock accessClock) {
+        this.entries = new SlabAllocator(pool);
+        this.segments = new SlabAllocator(pool);
+        this.timers = new SlabAllocator(pool);
+        this.largeValues = new LargeValueAllocator(pool);
+        this.table = new KeyHashTable(segments, hashSeed);
         this.deadlines = new OrderedIndex(timers);
         this.fieldDeadlines = new OrderedIndex(timers);
-        this.pages = new Pages(pool);
+        this.pages = new BTreePageAllocator(pool);
         this.accessClock = accessClock;
     }
 
-    public CollectionChanges collections() {
+    public CollectionOperationExecutor collections() {
         if (collections == null) {
-            collections = new CollectionChanges(this);
+            collections = new CollectionOperationExecutor(this);
         }
         return collections;
     }
@@ -80,7 +80,7 @@ public final class KeySpace {
     }
 
     public static long entryAt(long slot) {
-        return Segment.entry(Memory.getLong(slot));
+        return HashTableSegment.entry(RawMemory.getLong(slot));
     }
 
     /** The physical bytes of blocks, without the pieces of large values. */
@@ -90,7 +90,7 @@ public final class KeySpace {
                 + timers.pageBytes()
                 + largeValues.slabBytes()
                 + pages.slabBytes();
-        for (Retired old : retired) {
+        for (LazyFreedKeySpace old : retired) {
             bytes += old.slabBytes();
         }
         return bytes;
@@ -101,7 +101,7 @@ public final class KeySpace {
      * key's slot, or 0 if the key does not exist. The key's address may be inside its current entry.
      */
     public long store(
-            long hash, long slot, long key, int keyLength, long version, long deadline, Content content, long now) {
+            long hash, long slot, long key, int keyLength, long version, long deadline, ValuePatch content, long now) {
         if (!content.changedInPlace) {
             images.beforeChange(table, hash, slot == 0 ? 0 : entryAt(slot));
         }
@@ -114,7 +114,7 @@ public final class KeySpace {
             access = accessClock.created(now);
         } else {
             long old = entryAt(slot);
-            access = accessClock.used(Entry.access(old), now);
+            access = accessClock.used(KeyValueEntry.access(old), now);
             forget(old, content.base != 0 || content.changedInPlace);
             if (storeInPlace(old, keyLength, version, deadline, content, access)) {
                 return remember(hash, old);
@@ -125,7 +125,7 @@ public final class KeySpace {
             table.insert(hash, entry);
         } else {
             long old = entryAt(slot);
-            Memory.putLong(slot, Segment.slotValue(hash, entry));
+            RawMemory.putLong(slot, HashTableSegment.slotValue(hash, entry));
             if (content.keepsLarge()) {
                 entries.free(old);
             } else {
@@ -146,8 +146,8 @@ public final class KeySpace {
 
     /** Removes everything by setting it aside: open images continue to read it, then it is freed in small steps. */
     public void clear() {
-        List<Slab> slabs = List.of(entries.takeAll(), segments.takeAll(), timers.takeAll());
-        Retired old = new Retired(table.asItIs(), largeValues, slabs, pages, treeCount);
+        List<SlabAllocator> slabs = List.of(entries.takeAll(), segments.takeAll(), timers.takeAll());
+        LazyFreedKeySpace old = new LazyFreedKeySpace(table.asItIs(), largeValues, slabs, pages, treeCount);
         images.retire(old, usedBytes.get());
         retired.add(old);
         deadlines.forget();
@@ -164,11 +164,11 @@ public final class KeySpace {
      * Does a small part of the housekeeping: frees unused values, and moves some entries out of sparse pages. Only the
      * location of entries changes, not the state. Returns true if there is more to do.
      */
-    public boolean tidy() {
+    public boolean reclaimMemory() {
         boolean more = freeRetired();
-        more |= largeValues.bury(BURIALS_PER_TIDY);
-        more |= pages.tidy();
-        more |= collections != null && collections.tidy();
+        more |= largeValues.freeUnused(BURIALS_PER_TIDY);
+        more |= pages.reclaimMemory();
+        more |= collections != null && collections.reclaimMemory();
         more |= entries.empty(this::move);
         more |= images.isEmpty() && table.mergeSparse();
         more |= table.emptyPages();
@@ -178,7 +178,7 @@ public final class KeySpace {
     /** Frees a part; returns true if more can be freed now. */
     private boolean freeRetired() {
         for (int i = retired.size(); i > 0; i--) {
-            Retired oldest = retired.remove();
+            LazyFreedKeySpace oldest = retired.remove();
             if (oldest.isRead()) {
                 retired.add(oldest);
             } else if (oldest.freeSlice()) {
@@ -193,181 +193,181 @@ public final class KeySpace {
     private void move(long block) {
         // A free block starts with an address, whose upper 16 bits are 0, so it looks like an entry with an empty
         // key.
-        int keyLength = Entry.keyLength(block);
-        long hash = table.hashOf(Entry.key(block), keyLength);
+        int keyLength = KeyValueEntry.keyLength(block);
+        long hash = table.hashOf(KeyValueEntry.key(block), keyLength);
         long slot = table.slotOfEntry(hash, block);
         if (slot == 0) {
             return;
         }
-        int content = Entry.isLarge(block) ? PIECES_ADDRESS_BYTES : Entry.valueLength(block);
-        int bytes = Entry.blockBytes(keyLength, Entry.hasDeadline(block), content);
+        int content = KeyValueEntry.isLarge(block) ? PIECES_ADDRESS_BYTES : KeyValueEntry.valueLength(block);
+        int bytes = KeyValueEntry.blockBytes(keyLength, KeyValueEntry.hasDeadline(block), content);
         long entry = entries.allocate(bytes);
-        Memory.copy(block, entry, bytes);
-        Memory.putLong(slot, Segment.slotValue(hash, entry));
+        RawMemory.copy(block, entry, bytes);
+        RawMemory.putLong(slot, HashTableSegment.slotValue(hash, entry));
         entries.free(block);
     }
 
     /** A 64-bit sum over the entries of the sample, independent of their order. */
-    public long digest(Sample sample) {
+    public long digest(DigestSample sample) {
         // In a table with another seed they can be anywhere.
         boolean together = sample.seed() == table.seed();
         long sum = 0;
         long position = together ? sample.firstHash() : 0;
         do {
             long segment = table.segment(position);
-            for (int at = 0; at < Segment.SLOTS; at++) {
-                long slot = Segment.slot(segment, at);
-                sum += slot == 0 ? 0 : digest(Segment.entry(slot), sample);
+            for (int at = 0; at < HashTableSegment.SLOTS; at++) {
+                long slot = HashTableSegment.slot(segment, at);
+                sum += slot == 0 ? 0 : digest(HashTableSegment.entry(slot), sample);
             }
-            position = Segment.end(segment);
+            position = HashTableSegment.end(segment);
         } while (position != 0 && (!together || sample.hasHash(position)));
         return sum;
     }
 
-    private static long digest(long entry, Sample sample) {
-        long hash = KeyHash.hash(Entry.key(entry), Entry.keyLength(entry), sample.seed());
-        return sample.hasHash(hash) ? Entry.digest(entry, sample) : 0;
+    private static long digest(long entry, DigestSample sample) {
+        long hash = KeyHash.hash(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry), sample.seed());
+        return sample.hasHash(hash) ? KeyValueEntry.digest(entry, sample) : 0;
     }
 
-    private boolean storeInPlace(long entry, int keyLength, long version, long deadline, Content content, int access) {
+    private boolean storeInPlace(long entry, int keyLength, long version, long deadline, ValuePatch content, int access) {
         int total = content.total();
-        boolean large = Entry.isLarge(entry);
+        boolean large = KeyValueEntry.isLarge(entry);
         boolean expires = deadline != 0;
-        if (expires != Entry.hasDeadline(entry) || large != isLarge(total)) {
+        if (expires != KeyValueEntry.hasDeadline(entry) || large != isLarge(total)) {
             return false;
         }
         if (content.keepsLarge()) {
-            Entry.putHeader(entry, version, keyLength, deadline, Entry.LARGE, total, access);
+            KeyValueEntry.putHeader(entry, version, keyLength, deadline, KeyValueEntry.LARGE, total, access);
             return true;
         }
         if (large) {
-            long value = Entry.pieces(entry);
+            long value = KeyValueEntry.pieces(entry);
             if (content.base == 0 || !largeValues.isUnshared(value)) {
                 return false;
             }
             if (total > content.baseLength()) {
                 value = largeValues.lengthen(value, total);
-                Entry.setPieces(entry, value);
+                KeyValueEntry.setPieces(entry, value);
             }
             fillGap(value, content);
-            LargeValues.write(value, content.at, content.length, content.source);
+            LargeValueAllocator.write(value, content.at, content.length, content.source);
         } else {
             // The size of the block is at the start of its page, which is seldom in the processor's cache.
-            if (total != Entry.valueLength(entry) && !Slab.fits(entry, Entry.blockBytes(keyLength, expires, total))) {
+            if (total != KeyValueEntry.valueLength(entry) && !SlabAllocator.fits(entry, KeyValueEntry.blockBytes(keyLength, expires, total))) {
                 return false;
             }
-            long value = Entry.value(entry);
+            long value = KeyValueEntry.value(entry);
             int gap = content.at - content.baseLength();
             if (gap > 0) {
-                Memory.fill(value + content.baseLength(), gap, (byte) 0);
+                RawMemory.fill(value + content.baseLength(), gap, (byte) 0);
             }
-            Memory.copy(content.source, value + content.at, content.length);
+            RawMemory.copy(content.source, value + content.at, content.length);
         }
-        Entry.putHeader(entry, version, keyLength, deadline, large ? Entry.LARGE : content.form, total, access);
+        KeyValueEntry.putHeader(entry, version, keyLength, deadline, large ? KeyValueEntry.LARGE : content.form, total, access);
         return true;
     }
 
-    private long build(long key, int keyLength, long version, long deadline, Content content, int access) {
+    private long build(long key, int keyLength, long version, long deadline, ValuePatch content, int access) {
         int total = content.total();
         boolean large = isLarge(total);
-        long entry = entries.allocate(Entry.blockBytes(keyLength, deadline != 0, large ? 8 : total));
-        Entry.putHeader(entry, version, keyLength, deadline, large ? Entry.LARGE : content.form, total, access);
-        Memory.copy(key, Entry.key(entry), keyLength);
+        long entry = entries.allocate(KeyValueEntry.blockBytes(keyLength, deadline != 0, large ? 8 : total));
+        KeyValueEntry.putHeader(entry, version, keyLength, deadline, large ? KeyValueEntry.LARGE : content.form, total, access);
+        RawMemory.copy(key, KeyValueEntry.key(entry), keyLength);
         if (large) {
             boolean moved = content.keepsLarge();
-            Entry.setPieces(entry, moved ? Entry.pieces(content.base) : buildPieces(total, content));
+            KeyValueEntry.setPieces(entry, moved ? KeyValueEntry.pieces(content.base) : buildPieces(total, content));
             return entry;
         }
-        long value = Entry.value(entry);
+        long value = KeyValueEntry.value(entry);
         int kept = content.baseLength();
         if (kept > 0) {
-            Entry.copyValue(content.base, 0, kept, value);
+            KeyValueEntry.copyValue(content.base, 0, kept, value);
         }
         if (content.at > kept) {
-            Memory.fill(value + kept, content.at - kept, (byte) 0);
+            RawMemory.fill(value + kept, content.at - kept, (byte) 0);
         }
-        Memory.copy(content.source, value + content.at, content.length);
+        RawMemory.copy(content.source, value + content.at, content.length);
         return entry;
     }
 
-    private long buildPieces(int total, Content content) {
+    private long buildPieces(int total, ValuePatch content) {
         long value = largeValues.create(total);
         int kept = content.baseLength();
         if (kept > 0) {
-            if (Entry.isLarge(content.base)) {
-                LargeValues.copyBetween(Entry.pieces(content.base), value, kept);
+            if (KeyValueEntry.isLarge(content.base)) {
+                LargeValueAllocator.copyBetween(KeyValueEntry.pieces(content.base), value, kept);
             } else {
-                LargeValues.write(value, 0, kept, Entry.value(content.base));
+                LargeValueAllocator.write(value, 0, kept, KeyValueEntry.value(content.base));
             }
         }
         fillGap(value, content);
-        LargeValues.write(value, content.at, content.length, content.source);
+        LargeValueAllocator.write(value, content.at, content.length, content.source);
         return value;
     }
 
-    private static void fillGap(long value, Content content) {
+    private static void fillGap(long value, ValuePatch content) {
         int kept = content.baseLength();
         if (content.at > kept) {
-            LargeValues.zero(value, kept, content.at - kept);
+            LargeValueAllocator.zero(value, kept, content.at - kept);
         }
     }
 
     private static boolean isLarge(int valueLength) {
-        return valueLength > Entry.INLINE_VALUE_BYTES_MAX;
+        return valueLength > KeyValueEntry.INLINE_VALUE_BYTES_MAX;
     }
 
     private long remember(long hash, long entry) {
         keyCount.add(1);
-        usedBytes.add(Entry.bytes(entry));
-        if (Entry.hasDeadline(entry)) {
+        usedBytes.add(KeyValueEntry.bytes(entry));
+        if (KeyValueEntry.hasDeadline(entry)) {
             expiringKeyCount.add(1);
-            expiringBytes.add(Entry.bytes(entry));
-            deadlines.insert(Entry.deadline(entry), Entry.version(entry), hash);
+            expiringBytes.add(KeyValueEntry.bytes(entry));
+            deadlines.insert(KeyValueEntry.deadline(entry), KeyValueEntry.version(entry), hash);
         }
-        if (Entry.has(entry, Entry.TREES | Entry.TIMED)) {
+        if (KeyValueEntry.has(entry, KeyValueEntry.TREES | KeyValueEntry.TIMED)) {
             rememberCollection(hash, entry);
         }
         return entry;
     }
 
     private void rememberCollection(long hash, long entry) {
-        treeCount += Entry.has(entry, Entry.TREES) ? 1 : 0;
-        if (Entry.has(entry, Entry.TIMED)) {
-            fieldDeadlines.insert(Entry.firstFieldDeadline(entry), Entry.version(entry), hash);
+        treeCount += KeyValueEntry.has(entry, KeyValueEntry.TREES) ? 1 : 0;
+        if (KeyValueEntry.has(entry, KeyValueEntry.TIMED)) {
+            fieldDeadlines.insert(KeyValueEntry.firstFieldDeadline(entry), KeyValueEntry.version(entry), hash);
         }
     }
 
     private void forgetCollection(long entry, boolean keepsTrees) {
-        if (Entry.has(entry, Entry.TREES)) {
+        if (KeyValueEntry.has(entry, KeyValueEntry.TREES)) {
             treeCount--;
             if (!keepsTrees) {
                 pages.releaseTrees(entry);
             }
         }
-        if (Entry.has(entry, Entry.TIMED)
-                && !fieldDeadlines.remove(Entry.firstFieldDeadline(entry), Entry.version(entry))) {
+        if (KeyValueEntry.has(entry, KeyValueEntry.TIMED)
+                && !fieldDeadlines.remove(KeyValueEntry.firstFieldDeadline(entry), KeyValueEntry.version(entry))) {
             throw new IllegalStateException("a hash with deadlines is not among the deadlines");
         }
     }
 
     private void forget(long entry, boolean keepsTrees) {
-        if (Entry.has(entry, Entry.TREES | Entry.TIMED)) {
+        if (KeyValueEntry.has(entry, KeyValueEntry.TREES | KeyValueEntry.TIMED)) {
             forgetCollection(entry, keepsTrees);
         }
         keyCount.add(-1);
-        usedBytes.add(-Entry.bytes(entry));
-        if (Entry.hasDeadline(entry)) {
+        usedBytes.add(-KeyValueEntry.bytes(entry));
+        if (KeyValueEntry.hasDeadline(entry)) {
             expiringKeyCount.add(-1);
-            expiringBytes.add(-Entry.bytes(entry));
-            if (!deadlines.remove(Entry.deadline(entry), Entry.version(entry))) {
+            expiringBytes.add(-KeyValueEntry.bytes(entry));
+            if (!deadlines.remove(KeyValueEntry.deadline(entry), KeyValueEntry.version(entry))) {
                 throw new IllegalStateException("a key with a deadline is not among the deadlines");
             }
         }
     }
 
     private void free(long entry) {
-        if (Entry.isLarge(entry)) {
-            largeValues.disown(Entry.pieces(entry));
+        if (KeyValueEntry.isLarge(entry)) {
+            largeValues.disown(KeyValueEntry.pieces(entry));
         }
         entries.free(entry);
     }

@@ -1,6 +1,6 @@
 package io.synap.engine.kv;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 
 /**
  * The hash that orders the members of large collections. Thread-safe, no state.
@@ -21,7 +21,7 @@ final class SipHash {
         long d = 0x7465646279746573L;
         int words = length >>> 3;
         for (int i = 0; i <= words + LAST_ROUNDS; i++) {
-            long word = i < words ? Memory.getLong(address + 8L * i) : i == words ? lastWord(address, length) : 0;
+            long word = i < words ? RawMemory.getLong(address + 8L * i) : i == words ? lastWord(address, length) : 0;
             c ^= i == words + 1 ? 0xff : 0;
             d ^= word;
             a += b;
@@ -42,10 +42,10 @@ final class SipHash {
         int rest = length & 7;
         long word = 0;
         if (length >= 8) {
-            word = Memory.getLong(address + length - 8) >>> 8 >>> (56 - 8 * rest);
+            word = RawMemory.getLong(address + length - 8) >>> 8 >>> (56 - 8 * rest);
         } else {
             for (int i = 0; i < rest; i++) {
-                word |= (long) Memory.getUnsignedByte(address + i) << (8 * i);
+                word |= (long) RawMemory.getUnsignedByte(address + i) << (8 * i);
             }
         }
         return word | (long) length << 56;

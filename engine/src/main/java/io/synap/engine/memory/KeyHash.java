@@ -1,6 +1,6 @@
 package io.synap.engine.memory;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 
 /**
  * A fast 64-bit hash of byte strings with a seed: two multiplications for up to 16 bytes. Thread-safe, no state.
@@ -21,11 +21,11 @@ public final class KeyHash {
         long b;
         if (length <= 16) {
             if (length >= 8) {
-                a = Memory.getLong(address);
-                b = Memory.getLong(address + length - 8);
+                a = RawMemory.getLong(address);
+                b = RawMemory.getLong(address + length - 8);
             } else if (length >= 4) {
-                a = Memory.getInt(address) & 0xffff_ffffL;
-                b = Memory.getInt(address + length - 4) & 0xffff_ffffL;
+                a = RawMemory.getInt(address) & 0xffff_ffffL;
+                b = RawMemory.getInt(address + length - 4) & 0xffff_ffffL;
             } else {
                 a = length == 0 ? 0 : shortest(address, length);
                 b = 0;
@@ -34,11 +34,11 @@ public final class KeyHash {
             long at = address;
             int left = length;
             for (; left > 16; left -= 16) {
-                state = fold(Memory.getLong(at) ^ P1, Memory.getLong(at + 8) ^ state);
+                state = fold(RawMemory.getLong(at) ^ P1, RawMemory.getLong(at + 8) ^ state);
                 at += 16;
             }
-            a = Memory.getLong(at + left - 16);
-            b = Memory.getLong(at + left - 8);
+            a = RawMemory.getLong(at + left - 16);
+            b = RawMemory.getLong(at + left - 8);
         }
         return fold(P1 ^ length, fold(a ^ P2, b ^ state));
     }
@@ -54,8 +54,8 @@ public final class KeyHash {
     }
 
     private static long shortest(long address, int length) {
-        return (long) Memory.getUnsignedByte(address) << 16
-                | (long) Memory.getUnsignedByte(address + (length >>> 1)) << 8
-                | Memory.getUnsignedByte(address + length - 1);
+        return (long) RawMemory.getUnsignedByte(address) << 16
+                | (long) RawMemory.getUnsignedByte(address + (length >>> 1)) << 8
+                | RawMemory.getUnsignedByte(address + length - 1);
     }
 }

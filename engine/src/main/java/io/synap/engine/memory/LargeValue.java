@@ -7,12 +7,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * It must be closed before the engine.
  */
 public final class LargeValue implements AutoCloseable {
-    private final LargeValues owner;
+    private final LargeValueAllocator owner;
     private final long value;
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /** Retains a value; must be called under its shard's lock. */
-    public LargeValue(LargeValues owner, long value) {
+    public LargeValue(LargeValueAllocator owner, long value) {
         this.owner = owner;
         this.value = value;
         owner.retain(value);
@@ -20,12 +20,12 @@ public final class LargeValue implements AutoCloseable {
 
     /** The length in bytes. */
     public int length() {
-        return LargeValues.length(value);
+        return LargeValueAllocator.length(value);
     }
 
     /** Copies a part of the value. */
     public void copy(int from, int length, long target) {
-        LargeValues.copy(value, from, length, target);
+        LargeValueAllocator.copy(value, from, length, target);
     }
 
     /** Releases the value. Closing it again has no effect. */

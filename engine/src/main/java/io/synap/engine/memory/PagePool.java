@@ -25,11 +25,11 @@ public final class PagePool implements AutoCloseable {
      */
     private static final int CHUNKS_WITH_ORDINARY_PAGES = 8;
 
-    private final ChunkDirectory chunks = new ChunkDirectory();
+    private final PageChunkDirectory chunks = new PageChunkDirectory();
     /** The chunks with a free page; the last one is used next. */
     private final List<PageChunk> open = new ArrayList<>();
 
-    /** See {@link LargeValues#leftBytes}. */
+    /** See {@link LargeValueAllocator#leftBytes}. */
     final AtomicLong leftBytes = new AtomicLong();
 
     private long freePages;

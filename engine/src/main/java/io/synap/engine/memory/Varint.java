@@ -1,6 +1,6 @@
 package io.synap.engine.memory;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 
 /**
  * Numbers with a variable length: seven bits per byte, the lowest first; signed numbers use zigzag encoding. Stateless.
@@ -15,10 +15,10 @@ public final class Varint {
         long at = target;
         long rest = unsigned;
         while ((rest & ~0x7fL) != 0) {
-            Memory.putByte(at++, (byte) (rest | 0x80));
+            RawMemory.putByte(at++, (byte) (rest | 0x80));
             rest >>>= 7;
         }
-        Memory.putByte(at++, (byte) rest);
+        RawMemory.putByte(at++, (byte) rest);
         return at;
     }
 

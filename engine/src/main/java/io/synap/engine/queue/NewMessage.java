@@ -1,8 +1,8 @@
 package io.synap.engine.queue;
 
-import io.synap.engine.memory.LargeValues;
+import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SizeClasses;
-import io.synap.protocol.operation.BodyReader;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueSetting;
 
@@ -23,7 +23,7 @@ final class NewMessage {
     int payloadLength;
 
     /** Reads the next message of an operation. */
-    void read(BodyReader body) {
+    void read(OperationBodyReader body) {
         flags = body.getByte();
         priority = has(QueueCodec.HAS_PRIORITY) ? body.getByte() : 0;
         delayMillis = has(QueueCodec.HAS_DELAY) ? body.getLong() : 0;
@@ -58,20 +58,20 @@ final class NewMessage {
     }
 
     boolean isLarge() {
-        return payloadLength > Message.INLINE_PAYLOAD_BYTES_MAX;
+        return payloadLength > QueueMessageBlock.INLINE_PAYLOAD_BYTES_MAX;
     }
 
     /** The size of its block. */
     int blockBytes(Queue queue) {
-        return Message.HEADER_BYTES
+        return QueueMessageBlock.HEADER_BYTES
                 + (ttlMillis(queue) > 0 ? 8 : 0)
                 + (orderingKeyLength > 0 ? 2 + orderingKeyLength : 0)
                 + (headersLength > 0 ? 4 + headersLength : 0)
                 + (isLarge() ? 8 : payloadLength);
     }
 
-    /** Its future logical size, see {@link Message#bytes}. */
+    /** Its future logical size, see {@link QueueMessageBlock#bytes}. */
     long bytes(Queue queue) {
-        return SizeClasses.blockBytes(blockBytes(queue)) + (isLarge() ? LargeValues.bytes(payloadLength) : 0);
+        return SizeClasses.blockBytes(blockBytes(queue)) + (isLarge() ? LargeValueAllocator.bytes(payloadLength) : 0);
     }
 }

@@ -1,15 +1,15 @@
 package io.synap.engine.queue;
 
 import io.synap.engine.family.ValueSink;
-import io.synap.engine.image.ImageItems;
-import io.synap.engine.image.ImageUnit;
-import io.synap.engine.index.Named;
-import io.synap.protocol.operation.Numbering;
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.index.NameTableEntry;
+import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueSetting;
 
 /** A queue with its settings, counters and messages. Confined to its shard's lock. */
-public final class Queue extends ImageUnit implements Named {
+public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     /** The approximate size of the description. */
     private static final long BYTES = 2048;
 
@@ -17,15 +17,15 @@ public final class Queue extends ImageUnit implements Named {
     private static final int LIFE_MAX = 2047;
 
     private final byte[] name;
-    private final MessageItems items;
+    private final MessageImageCodec items;
     final QueueMemory memory;
-    final Consumers consumers;
-    final Deduplication dedup;
+    final QueueConsumerTable consumers;
+    final DeduplicationIndex dedup;
     final long[] settings = new long[QueueSetting.COUNT];
     final long[] counters = new long[QueueCounter.COUNT];
 
-    Backlog backlog;
-    DeadLetters letters;
+    QueueBacklog backlog;
+    DeadLetterStore letters;
 
     /** Identifies the queue within the shard; 0 until it is read from an image. */
     int number;
@@ -42,23 +42,23 @@ public final class Queue extends ImageUnit implements Named {
     /** How many messages were ever requeued to be received after others. */
     long putBehind;
 
-    final Redrives redrives = new Redrives();
+    final QueueRedriveRegistry redrives = new QueueRedriveRegistry();
 
     /** Whether the image contains what happened to messages with deduplication ids. */
     boolean hasFates;
 
-    /** The deadline in the schedule of {@link QueueSpace}. */
+    /** The deadline in the schedule of {@link ShardQueueStore}. */
     long scheduled = Long.MAX_VALUE;
 
     Queue(QueueMemory memory, byte[] name, int number) {
         this.memory = memory;
         this.name = name;
         this.number = number;
-        items = new MessageItems(name, memory);
-        consumers = new Consumers(memory.hashSeed);
-        dedup = new Deduplication(memory, name);
-        backlog = new Backlog(memory, items);
-        letters = new DeadLetters(memory, items);
+        items = new MessageImageCodec(name, memory);
+        consumers = new QueueConsumerTable(memory.hashSeed);
+        dedup = new DeduplicationIndex(memory, name);
+        backlog = new QueueBacklog(memory, items);
+        letters = new DeadLetterStore(memory, items);
         for (QueueSetting setting : QueueSetting.values()) {
             settings[setting.index()] = setting.initial();
         }
@@ -79,8 +79,8 @@ public final class Queue extends ImageUnit implements Named {
      * left.
      */
     void skip() {
-        if (nextId + Numbering.SKIPPED <= Message.ID_MAX / 2) {
-            nextId += Numbering.SKIPPED;
+        if (nextId + EpochSequenceNumbers.SKIPPED <= QueueMessageBlock.ID_MAX / 2) {
+            nextId += EpochSequenceNumbers.SKIPPED;
         }
         deliveryCounter += 1L << LIFE_SHIFT;
     }
@@ -131,7 +131,7 @@ public final class Queue extends ImageUnit implements Named {
     /** When the oldest message that can be received was published, in milliseconds since 1970; 0 if there is none. */
     public long oldestReadyMillis() {
         long oldest = backlog.ready().oldest();
-        return oldest == 0 ? 0 : Message.publishedMillis(oldest);
+        return oldest == 0 ? 0 : QueueMessageBlock.publishedMillis(oldest);
     }
 
     /** The number of consumers with messages in flight. */
@@ -140,7 +140,7 @@ public final class Queue extends ImageUnit implements Named {
     }
 
     /** Whether a consumer has messages in flight, or had some recently. Not a part of the state. */
-    public boolean knows(long consumer, int length) {
+    public boolean knowsConsumer(long consumer, int length) {
         return consumers.find(consumer, length) != null;
     }
 
@@ -157,7 +157,7 @@ public final class Queue extends ImageUnit implements Named {
 
     /** The name of the consumer of a LEASED message; must not be modified. */
     public byte[] consumerOf(long message) {
-        return consumers.ofNumber(Message.second(message)).name();
+        return consumers.ofNumber(QueueMessageBlock.second(message)).name();
     }
 
     /**
@@ -205,7 +205,7 @@ public final class Queue extends ImageUnit implements Named {
         long retention = setting(QueueSetting.DEAD_LETTER_RETENTION_MILLIS);
         return retention == 0 || letters.size() == 0
                 ? Long.MAX_VALUE
-                : Message.lastDiedMillis(letters.first()) + retention;
+                : QueueMessageBlock.lastDiedMillis(letters.first()) + retention;
     }
 
     /** When something is due next; Long.MAX_VALUE if nothing is. */
@@ -225,16 +225,16 @@ public final class Queue extends ImageUnit implements Named {
         if (scope != Scope.READY && letters.size() > 0) {
             letters.close();
             memory.retire(letters);
-            letters = new DeadLetters(memory, items);
+            letters = new DeadLetterStore(memory, items);
         }
         long leased = backlog.count(MessageState.LEASED);
         if (scope == Scope.ALL) {
             consumers.clear();
-            replaceBacklog(new Backlog(memory, items));
+            replaceBacklog(new QueueBacklog(memory, items));
         } else if (scope == Scope.READY && backlog.size() - leased <= leased) {
             removeUnleased(now);
         } else if (scope == Scope.READY) {
-            Backlog rest = new Backlog(memory, items);
+            QueueBacklog rest = new QueueBacklog(memory, items);
             rest.copyLeased(backlog);
             replaceBacklog(rest);
         }
@@ -254,12 +254,12 @@ public final class Queue extends ImageUnit implements Named {
     }
 
     /** A message was removed, but not by a purge: frees it, and keeps its deduplication id. */
-    void left(long message) {
-        dedup.left(Message.id(message));
+    void onMessageRemoved(long message) {
+        dedup.onMessageRemoved(QueueMessageBlock.id(message));
         memory.free(message);
     }
 
-    private void replaceBacklog(Backlog rest) {
+    private void replaceBacklog(QueueBacklog rest) {
         backlog.close();
         memory.retire(backlog);
         backlog = rest;
@@ -286,7 +286,7 @@ public final class Queue extends ImageUnit implements Named {
         letters.restored();
         dedup.restored();
         if (!hasFates) {
-            dedup.restoredWithoutFates(this);
+            dedup.restoredWithoutPurgeState(this);
         }
         for (long letter = letters.ceiling(0); letter >= 0; letter = letters.ceiling(letter + 1)) {
             check(letters.get(letter));
@@ -294,14 +294,14 @@ public final class Queue extends ImageUnit implements Named {
         for (long id = backlog.ceiling(0); id >= 0; id = backlog.ceiling(id + 1)) {
             long message = backlog.get(id);
             check(message);
-            if (Message.state(message) == MessageState.LEASED) {
-                consumers.take(consumers.ofNumber(Message.second(message)));
+            if (QueueMessageBlock.state(message) == MessageState.LEASED) {
+                consumers.take(consumers.ofNumber(QueueMessageBlock.second(message)));
             }
         }
     }
 
     private void check(long message) {
-        if (Message.queueNumber(message) != number || Message.id(message) >= nextId) {
+        if (QueueMessageBlock.queueNumber(message) != number || QueueMessageBlock.id(message) >= nextId) {
             throw new IllegalStateException("a message of an image contradicts its queue");
         }
     }
@@ -312,11 +312,11 @@ public final class Queue extends ImageUnit implements Named {
 
     @Override
     protected long imageBytes() {
-        return QueueItem.bytesMax(this);
+        return QueueImageCodec.bytesMax(this);
     }
 
     @Override
-    protected void writeTo(ImageItems target) {
-        QueueItem.write(this, target);
+    protected void writeTo(ShardImageBuffer target) {
+        QueueImageCodec.write(this, target);
     }
 }

@@ -1,10 +1,10 @@
 package io.synap.engine.queue;
 
-import io.synap.engine.family.Family;
-import io.synap.engine.family.Tally;
-import io.synap.engine.image.ImageUnits;
-import io.synap.engine.memory.LargeValues;
-import io.synap.engine.memory.Slab;
+import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.family.SingleWriterCounter;
+import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.memory.SlabAllocator;
 import java.util.ArrayDeque;
 
 /** The memory that the queues of a shard share, and the data that is freed later. Confined to the shard's lock. */
@@ -24,29 +24,29 @@ final class QueueMemory {
     private static final int BURIALS_PER_SLICE = 64;
 
     /** Contains only messages, so that its pages can be emptied. */
-    final Slab messages;
+    final SlabAllocator messages;
 
     /** Contains nodes of indexes, pages of addresses, and deduplication ids. */
-    final Slab nodes;
+    final SlabAllocator nodes;
 
-    final LargeValues largePayloads;
-    final ImageUnits units;
+    final LargeValueAllocator largePayloads;
+    final CopyOnWriteUnitRegistry units;
     final long hashSeed;
-    final Tally used = new Tally();
+    final SingleWriterCounter used = new SingleWriterCounter();
     private final ArrayDeque<Retired> retired = new ArrayDeque<>();
 
-    QueueMemory(Family.Parts parts) {
-        messages = new Slab(parts.pool());
-        nodes = new Slab(parts.pool());
-        largePayloads = new LargeValues(parts.pool());
+    QueueMemory(DataTypeStore.Parts parts) {
+        messages = new SlabAllocator(parts.pool());
+        nodes = new SlabAllocator(parts.pool());
+        largePayloads = new LargeValueAllocator(parts.pool());
         units = parts.units();
         hashSeed = parts.hashSeed();
     }
 
     /** Frees a message's block, and its payload unless a reader still uses it. */
     void free(long message) {
-        if (Message.isLarge(message)) {
-            largePayloads.disown(Message.pieces(message));
+        if (QueueMessageBlock.isLarge(message)) {
+            largePayloads.disown(QueueMessageBlock.pieces(message));
         }
         messages.free(message);
     }
@@ -57,10 +57,10 @@ final class QueueMemory {
     }
 
     /** Frees a part of the data set aside, and empties sparse pages; returns true if there is more to do. */
-    boolean tidy(Slab.Tenant tenant) {
-        boolean more = largePayloads.bury(BURIALS_PER_SLICE);
+    boolean reclaimMemory(SlabAllocator.BlockOwner blockOwner) {
+        boolean more = largePayloads.freeUnused(BURIALS_PER_SLICE);
         // Pages cannot be emptied while they contain data set aside, because it belongs to no queue.
-        return (retired.isEmpty() ? messages.empty(tenant) : freeRetired(FREED_PER_SLICE)) || more;
+        return (retired.isEmpty() ? messages.empty(blockOwner) : freeRetired(FREED_PER_SLICE)) || more;
     }
 
     /** Frees about this many messages that were set aside; false if there are none, or an image still reads them. */
@@ -87,7 +87,7 @@ final class QueueMemory {
         while (value != 0) {
             value = largePayloads.releaseFirst(value);
         }
-        while (largePayloads.bury(Integer.MAX_VALUE)) {
+        while (largePayloads.freeUnused(Integer.MAX_VALUE)) {
             // Continue until nothing is left.
         }
         var _ = messages.takeAll().freePages(Integer.MAX_VALUE);

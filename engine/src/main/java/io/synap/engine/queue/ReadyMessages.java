@@ -2,7 +2,7 @@ package io.synap.engine.queue;
 
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
-import io.synap.engine.memory.Slab;
+import io.synap.engine.memory.SlabAllocator;
 
 /**
  * The messages that can be received, ordered by priority and id; messages that were put behind others come later.
@@ -15,7 +15,7 @@ import io.synap.engine.memory.Slab;
 final class ReadyMessages {
     static final int PRIORITIES = 10;
 
-    private final Account account;
+    private final QueueByteCounter account;
     private final PagedIndex messages;
     /**
      * Messages that are in no list: (priority and the id that it follows, number) with the message's id, see
@@ -35,7 +35,7 @@ final class ReadyMessages {
 
     private long size;
 
-    ReadyMessages(Slab nodes, Account account, PagedIndex messages) {
+    ReadyMessages(SlabAllocator nodes, QueueByteCounter account, PagedIndex messages) {
         this.account = account;
         this.messages = messages;
         this.returned = new OrderedIndex(nodes);
@@ -65,7 +65,7 @@ final class ReadyMessages {
         long oldest = behind.isEmpty() ? 0 : messages.get(behind.firstMajor());
         for (int bits = present; bits != 0; bits &= bits - 1) {
             long message = first(Integer.numberOfTrailingZeros(bits));
-            if (oldest == 0 || Message.id(message) < Message.id(oldest)) {
+            if (oldest == 0 || QueueMessageBlock.id(message) < QueueMessageBlock.id(oldest)) {
                 oldest = message;
             }
         }
@@ -81,23 +81,23 @@ final class ReadyMessages {
             throw new IllegalStateException("a returned message is missing");
         }
         // Messages that were put behind the head follow it.
-        return head != 0 && major(priority, Message.id(head)) <= found.major ? head : messages.get(found.payload);
+        return head != 0 && major(priority, QueueMessageBlock.id(head)) <= found.major ? head : messages.get(found.payload);
     }
 
     void add(long message) {
-        int priority = Message.priority(message);
-        long id = Message.id(message);
+        int priority = QueueMessageBlock.priority(message);
+        long id = QueueMessageBlock.id(message);
         long head = heads[priority];
         long tail = tails[priority];
-        if (Message.has(message, Message.BEHIND)) {
+        if (QueueMessageBlock.has(message, QueueMessageBlock.BEHIND)) {
             account.insert(behind, id, 0, 0);
             account.add(QueueMemory.INDEX_ITEM_BYTES);
             putAside(message);
         } else if (head == 0) {
             link(0, message, 0, priority);
-        } else if (id > Message.id(tail)) {
+        } else if (id > QueueMessageBlock.id(tail)) {
             link(tail, message, 0, priority);
-        } else if (id < Message.id(head)) {
+        } else if (id < QueueMessageBlock.id(head)) {
             link(0, message, head, priority);
         } else {
             putAside(message);
@@ -108,36 +108,36 @@ final class ReadyMessages {
     }
 
     private void putAside(long message) {
-        Message.set(message, Message.RETURNED, true);
-        returned.insert(major(message), minor(message), Message.id(message));
-        returnedCounts[Message.priority(message)]++;
+        QueueMessageBlock.set(message, QueueMessageBlock.RETURNED, true);
+        returned.insert(major(message), minor(message), QueueMessageBlock.id(message));
+        returnedCounts[QueueMessageBlock.priority(message)]++;
     }
 
     /** Puts a message behind the one with this id, as long as it can be received. */
     void putBehind(long message, long id, long number) {
         remove(message);
-        Message.set(message, Message.BEHIND, true);
-        Message.setFirst(message, id);
-        Message.setSecond(message, number);
+        QueueMessageBlock.set(message, QueueMessageBlock.BEHIND, true);
+        QueueMessageBlock.setFirst(message, id);
+        QueueMessageBlock.setSecond(message, number);
         add(message);
     }
 
     void remove(long message) {
-        int priority = Message.priority(message);
-        if (Message.has(message, Message.RETURNED)) {
-            Message.set(message, Message.RETURNED, false);
+        int priority = QueueMessageBlock.priority(message);
+        if (QueueMessageBlock.has(message, QueueMessageBlock.RETURNED)) {
+            QueueMessageBlock.set(message, QueueMessageBlock.RETURNED, false);
             if (!returned.remove(major(message), minor(message))) {
                 throw new IllegalStateException("a returned message is missing");
             }
             returnedCounts[priority]--;
-            if (Message.has(message, Message.BEHIND)) {
-                Message.set(message, Message.BEHIND, false);
-                account.remove(behind, Message.id(message), 0);
+            if (QueueMessageBlock.has(message, QueueMessageBlock.BEHIND)) {
+                QueueMessageBlock.set(message, QueueMessageBlock.BEHIND, false);
+                account.remove(behind, QueueMessageBlock.id(message), 0);
                 account.add(-QueueMemory.INDEX_ITEM_BYTES);
             }
         } else {
-            long before = Message.first(message);
-            long behind = Message.second(message);
+            long before = QueueMessageBlock.first(message);
+            long behind = QueueMessageBlock.second(message);
             setBehind(before, behind, priority);
             setBefore(behind, before, priority);
         }
@@ -149,10 +149,10 @@ final class ReadyMessages {
 
     /** A message has moved to another address, unchanged. */
     void moved(long message) {
-        if (!Message.has(message, Message.RETURNED)) {
-            int priority = Message.priority(message);
-            setBehind(Message.first(message), message, priority);
-            setBefore(Message.second(message), message, priority);
+        if (!QueueMessageBlock.has(message, QueueMessageBlock.RETURNED)) {
+            int priority = QueueMessageBlock.priority(message);
+            setBehind(QueueMessageBlock.first(message), message, priority);
+            setBefore(QueueMessageBlock.second(message), message, priority);
         }
     }
 
@@ -163,8 +163,8 @@ final class ReadyMessages {
     }
 
     private void link(long before, long message, long behind, int priority) {
-        Message.setFirst(message, before);
-        Message.setSecond(message, behind);
+        QueueMessageBlock.setFirst(message, before);
+        QueueMessageBlock.setSecond(message, behind);
         setBehind(before, message, priority);
         setBefore(behind, message, priority);
     }
@@ -173,7 +173,7 @@ final class ReadyMessages {
         if (before == 0) {
             heads[priority] = message;
         } else {
-            Message.setSecond(before, message);
+            QueueMessageBlock.setSecond(before, message);
         }
     }
 
@@ -181,18 +181,18 @@ final class ReadyMessages {
         if (behind == 0) {
             tails[priority] = message;
         } else {
-            Message.setFirst(behind, message);
+            QueueMessageBlock.setFirst(behind, message);
         }
     }
 
     private static long major(long message) {
-        boolean behind = Message.has(message, Message.BEHIND);
-        return major(Message.priority(message), behind ? Message.first(message) : Message.id(message));
+        boolean behind = QueueMessageBlock.has(message, QueueMessageBlock.BEHIND);
+        return major(QueueMessageBlock.priority(message), behind ? QueueMessageBlock.first(message) : QueueMessageBlock.id(message));
     }
 
     /** 0 for a message that was not put behind others. */
     private static long minor(long message) {
-        return Message.has(message, Message.BEHIND) ? Message.second(message) : 0;
+        return QueueMessageBlock.has(message, QueueMessageBlock.BEHIND) ? QueueMessageBlock.second(message) : 0;
     }
 
     /** Orders by descending priority, then by id, which has 48 bits. */

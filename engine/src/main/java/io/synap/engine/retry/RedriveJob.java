@@ -1,8 +1,8 @@
 package io.synap.engine.retry;
 
-import io.synap.engine.image.ItemWriter;
+import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.memory.KeyHash;
-import io.synap.protocol.operation.BodyReader;
+import io.synap.protocol.operation.OperationBodyReader;
 
 /**
  * Makes dead letters available again, one after another and at a limited rate. Confined to its shard's lock.
@@ -152,7 +152,7 @@ public final class RedriveJob {
     }
 
     /** Reports progress: the number of items made available, and the next number to check, or -1 at the end. */
-    public void went(int items, long nextNumber, long now) {
+    public void recordProgress(int items, long nextNumber, long now) {
         redriven += items;
         cursor = nextNumber;
         active = nextNumber >= 0 && (itemsMax == 0 || redriven < itemsMax);
@@ -166,20 +166,20 @@ public final class RedriveJob {
     }
 
     /** One of the items was processed successfully. */
-    public void oneDone() {
+    public void recordSuccess() {
         done++;
     }
 
     /** One of the items became a dead letter again; returns true if that opened the circuit. */
-    public boolean oneDiedAgain() {
+    public boolean recordDeadLetter() {
         diedAgain++;
-        boolean opens = active && !paused && isHopeless(redriven, diedAgain);
+        boolean opens = active && !paused && shouldHalt(redriven, diedAgain);
         paused |= opens;
         return opens;
     }
 
     /** Whether too many of the items became dead letters again, so the cause probably still exists. */
-    public static boolean isHopeless(long redriven, long diedAgain) {
+    public static boolean shouldHalt(long redriven, long diedAgain) {
         return diedAgain >= DIED_AGAIN_MIN && 2 * diedAgain >= redriven;
     }
 
@@ -201,7 +201,7 @@ public final class RedriveJob {
     }
 
     /** Writes it for an image. */
-    public void write(ItemWriter body) {
+    public void write(ShardImageItemWriter body) {
         body.putInt(number)
                 .putByte(reason)
                 .putInt(perSecond)
@@ -222,7 +222,7 @@ public final class RedriveJob {
     }
 
     /** Reads the format of {@link #write}. */
-    public static RedriveJob read(BodyReader body) {
+    public static RedriveJob read(OperationBodyReader body) {
         int number = body.getInt();
         int reason = body.getByte();
         int perSecond = body.getInt();

@@ -9,7 +9,7 @@ final class SessionTable {
     private static final int SLOTS_MIN = 8;
 
     private final long seed;
-    private @Nullable Session[] slots = new Session[SLOTS_MIN];
+    private @Nullable IdempotencySession[] slots = new IdempotencySession[SLOTS_MIN];
     private int size;
 
     /** Clients that choose ids must not know the seed. */
@@ -22,10 +22,10 @@ final class SessionTable {
     }
 
     @Nullable
-    Session find(long high, long low) {
+    IdempotencySession find(long high, long low) {
         int mask = slots.length - 1;
         for (int at = hash(high, low) & mask; ; at = (at + 1) & mask) {
-            Session there = slots[at];
+            IdempotencySession there = slots[at];
             if (there == null || there.is(high, low)) {
                 return there;
             }
@@ -33,7 +33,7 @@ final class SessionTable {
     }
 
     /** Adds a session that is not in the table. */
-    void add(Session session) {
+    void add(IdempotencySession session) {
         if (2 * (size + 1) > slots.length) {
             grow();
         }
@@ -41,7 +41,7 @@ final class SessionTable {
         size++;
     }
 
-    void remove(Session session) {
+    void remove(IdempotencySession session) {
         int mask = slots.length - 1;
         int hole = hash(session.high, session.low) & mask;
         while (slots[hole] != session) {
@@ -51,7 +51,7 @@ final class SessionTable {
         int at = hole;
         while (true) {
             at = (at + 1) & mask;
-            Session next = slots[at];
+            IdempotencySession next = slots[at];
             if (next == null) {
                 break;
             }
@@ -66,21 +66,21 @@ final class SessionTable {
     }
 
     void clear() {
-        slots = new Session[SLOTS_MIN];
+        slots = new IdempotencySession[SLOTS_MIN];
         size = 0;
     }
 
     private void grow() {
-        @Nullable Session[] before = slots;
-        slots = new Session[2 * before.length];
-        for (Session session : before) {
+        @Nullable IdempotencySession[] before = slots;
+        slots = new IdempotencySession[2 * before.length];
+        for (IdempotencySession session : before) {
             if (session != null) {
                 place(session);
             }
         }
     }
 
-    private void place(Session session) {
+    private void place(IdempotencySession session) {
         int mask = slots.length - 1;
         int at = hash(session.high, session.low) & mask;
         while (slots[at] != null) {
@@ -90,8 +90,8 @@ final class SessionTable {
     }
 
     /** All sessions, in no particular order. */
-    Session[] all() {
-        return Arrays.stream(slots).filter(each -> each != null).toArray(Session[]::new);
+    IdempotencySession[] all() {
+        return Arrays.stream(slots).filter(each -> each != null).toArray(IdempotencySession[]::new);
     }
 
     private int hash(long high, long low) {

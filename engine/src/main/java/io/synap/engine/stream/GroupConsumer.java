@@ -1,9 +1,9 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.index.Named;
+import io.synap.engine.index.NameTableEntry;
 
 /** A consumer of a shared group. Confined to its shard's lock. */
-public final class GroupConsumer implements Named {
+public final class GroupConsumer implements NameTableEntry {
     private final byte[] name;
     /** Counts up within the group and is never reused. */
     final int number;

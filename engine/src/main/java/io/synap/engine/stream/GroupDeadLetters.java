@@ -1,12 +1,12 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.family.Outcome;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.BodyReader;
-import io.synap.protocol.operation.GroupCodec;
-import io.synap.protocol.operation.GroupOperation.RedriveAction;
-import io.synap.protocol.operation.GroupOperation.Selection;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.SharedGroupOperationCodec;
+import io.synap.protocol.operation.SharedGroupOperation.RedriveAction;
+import io.synap.protocol.operation.SharedGroupOperation.Selection;
 
 /** Makes a group's dead letters available again, or removes them. Confined to its shard's lock. */
 final class GroupDeadLetters {
@@ -16,32 +16,32 @@ final class GroupDeadLetters {
     /** The range of redrive numbers, which are stored as u16. */
     private static final int NUMBERS = 0xffff;
 
-    private final StreamSpace rooms;
-    private final BodyReader body;
+    private final ShardStreamStore rooms;
+    private final OperationBodyReader body;
 
-    GroupDeadLetters(StreamSpace rooms, BodyReader body) {
+    GroupDeadLetters(ShardStreamStore rooms, OperationBodyReader body) {
         this.rooms = rooms;
         this.body = body;
     }
 
     /** Returns whether anything changed, like all methods below. */
-    boolean redrive(Group group, long now, Outcome outcome) {
+    boolean redrive(SharedConsumerGroup group, long now, OperationOutcome outcome) {
         long itemsMax = body.getLong();
         int perSecond = body.getInt();
-        return switch (GroupCodec.readSelection(body)) {
+        return switch (SharedGroupOperationCodec.readSelection(body)) {
             case Selection.Offsets some -> redrive(group, some, outcome);
             case Selection.Matching matching -> begin(group, matching, itemsMax, perSecond, now, outcome);
         };
     }
 
-    private boolean redrive(Group group, Selection.Offsets selection, Outcome outcome) {
+    private boolean redrive(SharedConsumerGroup group, Selection.Offsets selection, OperationOutcome outcome) {
         long done = 0;
         for (long offset : selection.offsets()) {
             long block = offset < 0 ? 0 : group.dead(offset);
             boolean possible = block != 0 && group.event(block) != 0;
             outcome.item(possible ? null : ErrorCode.EVENT_NOT_FOUND, offset);
             if (possible) {
-                group.ledger.revive(block, 0);
+                group.ledger.redriveDeadLetter(block, 0);
                 done++;
             }
         }
@@ -54,7 +54,7 @@ final class GroupDeadLetters {
     }
 
     private static boolean begin(
-            Group group, Selection.Matching what, long itemsMax, int perSecond, long now, Outcome outcome) {
+            SharedConsumerGroup group, Selection.Matching what, long itemsMax, int perSecond, long now, OperationOutcome outcome) {
         RedriveJob last = group.redrive;
         if (last != null && last.isActive()) {
             outcome.rejected(ErrorCode.LIMIT_REACHED, 0);
@@ -76,8 +76,8 @@ final class GroupDeadLetters {
         return true;
     }
 
-    boolean control(Group group, long now) {
-        RedriveAction action = GroupCodec.readAction(body);
+    boolean control(SharedConsumerGroup group, long now) {
+        RedriveAction action = SharedGroupOperationCodec.readAction(body);
         RedriveJob job = group.redrive;
         if (job == null || !job.isActive()) {
             return false;
@@ -92,7 +92,7 @@ final class GroupDeadLetters {
     }
 
     /** Continues a redrive that is due; returns how many dead letters it checked, at least 1. */
-    long step(Group group, RedriveJob job, long now) {
+    long step(SharedConsumerGroup group, RedriveJob job, long now) {
         int most = job.next(now);
         int done = 0;
         int looks = 0;
@@ -100,13 +100,13 @@ final class GroupDeadLetters {
         while (offset >= 0 && done < most && looks < LOOKS_PER_STEP) {
             long block = group.dead(offset);
             if (matches(job, block) && group.event(block) != 0) {
-                group.ledger.revive(block, job.number());
+                group.ledger.redriveDeadLetter(block, job.number());
                 done++;
             }
             looks++;
             offset = group.ledger.dead.ceiling(offset + 1);
         }
-        job.went(done, offset, now);
+        job.recordProgress(done, offset, now);
         group.counts.redriven += done;
         if (done > 0) {
             rooms.ready(group.room);
@@ -115,28 +115,28 @@ final class GroupDeadLetters {
     }
 
     private static boolean matches(RedriveJob job, long block) {
-        return job.matches(Pending.reasonCode(block), Pending.diedAt(block))
-                && Failures.errorContains(Pending.failures(block), job.error());
+        return job.matches(PendingEntry.reasonCode(block), PendingEntry.diedAt(block))
+                && DeliveryFailureHistory.errorContains(PendingEntry.failures(block), job.error());
     }
 
     private static boolean matches(Selection.Matching what, long block, byte[] error) {
-        long diedAt = Pending.diedAt(block);
-        return (what.reason() == 0 || what.reason() == Pending.reasonCode(block))
+        long diedAt = PendingEntry.diedAt(block);
+        return (what.reason() == 0 || what.reason() == PendingEntry.reasonCode(block))
                 && diedAt >= what.diedFrom()
                 && (what.diedBefore() == 0 || diedAt < what.diedBefore())
-                && Failures.errorContains(Pending.failures(block), error);
+                && DeliveryFailureHistory.errorContains(PendingEntry.failures(block), error);
     }
 
-    boolean purge(Group group, Outcome outcome) {
+    boolean purge(SharedConsumerGroup group, OperationOutcome outcome) {
         long fromOffset = body.getLong();
         int itemsMax = body.getInt();
-        return switch (GroupCodec.readSelection(body)) {
+        return switch (SharedGroupOperationCodec.readSelection(body)) {
             case Selection.Offsets some -> purge(group, some, outcome);
             case Selection.Matching matching -> purge(group, matching, fromOffset, itemsMax, outcome);
         };
     }
 
-    private static boolean purge(Group group, Selection.Offsets selection, Outcome outcome) {
+    private static boolean purge(SharedConsumerGroup group, Selection.Offsets selection, OperationOutcome outcome) {
         long done = 0;
         for (long offset : selection.offsets()) {
             long block = offset < 0 ? 0 : group.dead(offset);
@@ -151,7 +151,7 @@ final class GroupDeadLetters {
     }
 
     /** The outcome's only item is the offset to continue from, -1 at the end. */
-    private static boolean purge(Group group, Selection.Matching what, long fromOffset, int itemsMax, Outcome outcome) {
+    private static boolean purge(SharedConsumerGroup group, Selection.Matching what, long fromOffset, int itemsMax, OperationOutcome outcome) {
         byte[] error = what.error().toArray();
         long done = 0;
         long offset = group.ledger.dead.ceiling(fromOffset);

@@ -1,15 +1,15 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.image.ImageUnit;
+import io.synap.engine.image.CopyOnWriteUnit;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The chunks of a {@link Room}, in the order of their offsets. Confined to its shard's lock. */
-abstract sealed class RoomChunks extends ImageUnit permits Room {
+/** The chunks of a {@link StreamRoom}, in the order of their offsets. Confined to its shard's lock. */
+abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
     /** The minimum capacity for chunks, which an empty room keeps. */
     private static final int CHUNKS_KEPT_MAX = 8;
 
-    private @Nullable Chunk[] chunks = new Chunk[1];
+    private @Nullable EventChunk[] chunks = new EventChunk[1];
     private int first;
     private int end;
 
@@ -37,7 +37,7 @@ abstract sealed class RoomChunks extends ImageUnit permits Room {
         int high = chunkCount() - 1;
         while (low <= high) {
             int middle = (low + high) >>> 1;
-            if (Event.compareId(chunk(middle).firstEvent(), millis, number) <= 0) {
+            if (StoredStreamEvent.compareId(chunk(middle).firstEvent(), millis, number) <= 0) {
                 low = middle + 1;
             } else {
                 high = middle - 1;
@@ -52,8 +52,8 @@ abstract sealed class RoomChunks extends ImageUnit permits Room {
     }
 
     /** A chunk by its index, oldest first. */
-    Chunk chunk(int at) {
-        Chunk chunk = chunks[first + at];
+    EventChunk chunk(int at) {
+        EventChunk chunk = chunks[first + at];
         if (chunk == null) {
             throw new IllegalStateException("a room has no chunk " + at);
         }
@@ -65,7 +65,7 @@ abstract sealed class RoomChunks extends ImageUnit permits Room {
         return chunkOf(offset);
     }
 
-    void addChunk(Chunk chunk) {
+    void addChunk(EventChunk chunk) {
         if (end == chunks.length) {
             if (first > end / 2) {
                 System.arraycopy(chunks, first, chunks, 0, end - first);
@@ -87,7 +87,7 @@ abstract sealed class RoomChunks extends ImageUnit permits Room {
             chunks[--end] = null;
         }
         if (first == end) {
-            chunks = chunks.length > CHUNKS_KEPT_MAX ? new Chunk[1] : chunks;
+            chunks = chunks.length > CHUNKS_KEPT_MAX ? new EventChunk[1] : chunks;
             first = 0;
             end = 0;
         }
@@ -98,7 +98,7 @@ abstract sealed class RoomChunks extends ImageUnit permits Room {
         Arrays.sort(chunks, first, end, (left, right) -> Long.compare(base(left), base(right)));
     }
 
-    private static long base(@Nullable Chunk chunk) {
+    private static long base(@Nullable EventChunk chunk) {
         return chunk == null ? Long.MAX_VALUE : chunk.baseOffset;
     }
 }

@@ -1,16 +1,16 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.memory.KeyHash;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.state.Sample;
+import io.synap.protocol.state.DigestSample;
 import java.lang.foreign.Arena;
 
 /** Calculates the digest of a room with its events, which is the same on every copy. Stateless. */
 final class RoomDigest {
     private RoomDigest() {}
 
-    static long of(Room room, FieldCursor cursor, Sample sample) {
+    static long of(StreamRoom room, EventFieldCursor cursor, DigestSample sample) {
         long digest = hash(room.name()) + room.database() + EncodedOperation.DATABASES * room.expiresAt;
         long[] state = {
             room.epoch,
@@ -40,14 +40,14 @@ final class RoomDigest {
         }
         RoomGroups groups = room.groups;
         if (groups != null) {
-            for (Chunk chunk : groups.keptChunks()) {
+            for (EventChunk chunk : groups.keptChunks()) {
                 digest = sample.has(chunk.baseOffset) ? chunk(chunk, digest, cursor) : digest;
             }
         }
         return digest;
     }
 
-    private static long chunk(Chunk chunk, long state, FieldCursor cursor) {
+    private static long chunk(EventChunk chunk, long state, EventFieldCursor cursor) {
         long digest = KeyHash.mix(KeyHash.mix(state, chunk.baseOffset), chunk.filled());
         for (int place = 0; place < chunk.count(); place++) {
             digest = event(chunk.event(place), digest, cursor);
@@ -55,12 +55,12 @@ final class RoomDigest {
         return digest;
     }
 
-    private static long event(long event, long state, FieldCursor cursor) {
-        long digest = KeyHash.mix(state, Event.offset(event));
-        digest = KeyHash.mix(digest, Event.idMillis(event));
-        digest = KeyHash.mix(digest, Event.idNumber(event));
-        digest = KeyHash.mix(digest, Event.time(event));
-        digest = KeyHash.mix(digest, Event.has(event, Event.CAUSAL) ? Event.place(event) : 0);
+    private static long event(long event, long state, EventFieldCursor cursor) {
+        long digest = KeyHash.mix(state, StoredStreamEvent.offset(event));
+        digest = KeyHash.mix(digest, StoredStreamEvent.idMillis(event));
+        digest = KeyHash.mix(digest, StoredStreamEvent.idNumber(event));
+        digest = KeyHash.mix(digest, StoredStreamEvent.time(event));
+        digest = KeyHash.mix(digest, StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL) ? StoredStreamEvent.place(event) : 0);
         cursor.of(event);
         while (cursor.next()) {
             digest = KeyHash.mix(digest, cursor.nameHash(0));
@@ -72,7 +72,7 @@ final class RoomDigest {
     private static long hash(byte[] name) {
         try (Arena arena = Arena.ofConfined()) {
             long address = arena.allocate(Math.max(1, name.length)).address();
-            Memory.copy(name, 0, address, name.length);
+            RawMemory.copy(name, 0, address, name.length);
             return KeyHash.hash(address, name.length, 0);
         }
     }

@@ -6,11 +6,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The shared groups of a room, by name. Confined to its shard's lock. */
 public class RoomGroups {
-    private final NameTable<Group> groups;
-    private final Room room;
-    private @Nullable KeptEvents kept;
+    private final NameTable<SharedConsumerGroup> groups;
+    private final StreamRoom room;
+    private @Nullable RetainedDeadLetterEvents kept;
 
-    RoomGroups(Room room, long hashSeed) {
+    RoomGroups(StreamRoom room, long hashSeed) {
         this.room = room;
         this.groups = new NameTable<>(hashSeed);
     }
@@ -20,17 +20,17 @@ public class RoomGroups {
     }
 
     /** Finds a group by its name in native memory; null if there is none. */
-    public @Nullable Group find(long name, int length) {
+    public @Nullable SharedConsumerGroup find(long name, int length) {
         return groups.find(name, length);
     }
 
     /** All groups, in the order of their names. */
-    public Iterable<Group> all() {
+    public Iterable<SharedConsumerGroup> all() {
         return groups.all();
     }
 
     /** The groups whose names follow this one, in the order of names; all groups for null. */
-    public Iterable<Group> after(byte @Nullable [] name) {
+    public Iterable<SharedConsumerGroup> after(byte @Nullable [] name) {
         return groups.after(name);
     }
 
@@ -38,7 +38,7 @@ public class RoomGroups {
     long protectedOffset() {
         long least = Long.MAX_VALUE;
         if (groups.size() > 0) {
-            for (Group group : groups.all()) {
+            for (SharedConsumerGroup group : groups.all()) {
                 least = Math.min(least, group.protectedOffset());
             }
         }
@@ -51,7 +51,7 @@ public class RoomGroups {
      */
     long nextProtectedDead(long from) {
         long least = -1;
-        for (Group group : groups.all()) {
+        for (SharedConsumerGroup group : groups.all()) {
             long next = group.config.keepsDeadLetters() ? group.ledger.dead.ceiling(from) : -1;
             least = least < 0 || (next >= 0 && next < least) ? next : least;
         }
@@ -59,8 +59,8 @@ public class RoomGroups {
     }
 
     /** Events that were removed from the room but are kept for its groups. */
-    KeptEvents kept() {
-        KeptEvents present = kept;
+    RetainedDeadLetterEvents kept() {
+        RetainedDeadLetterEvents present = kept;
         if (present == null) {
             present = room.space().newKeptEvents(room);
             kept = present;
@@ -73,7 +73,7 @@ public class RoomGroups {
         return kept == null ? 0 : kept.find(offset);
     }
 
-    Iterable<Chunk> keptChunks() {
+    Iterable<EventChunk> keptChunks() {
         return kept == null ? List.of() : kept.chunks();
     }
 
@@ -85,7 +85,7 @@ public class RoomGroups {
     }
 
     private boolean isWanted(long offset) {
-        for (Group group : groups.all()) {
+        for (SharedConsumerGroup group : groups.all()) {
             if (group.pending(offset) != 0 || group.dead(offset) != 0) {
                 return true;
             }
@@ -93,13 +93,13 @@ public class RoomGroups {
         return false;
     }
 
-    void add(Group group) {
+    void add(SharedConsumerGroup group) {
         groups.add(group);
     }
 
-    void remove(Group group) {
+    void remove(SharedConsumerGroup group) {
         groups.remove(group);
-        KeptEvents all = kept;
+        RetainedDeadLetterEvents all = kept;
         for (long offset = all == null ? -1 : all.ceiling(0); all != null && offset >= 0; ) {
             settled(offset);
             offset = all.ceiling(offset + 1);

@@ -1,21 +1,21 @@
 package io.synap.engine.stream;
 
-import io.synap.protocol.memory.Memory;
-import io.synap.protocol.operation.BodyReader;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import org.jspecify.annotations.Nullable;
 
 /** Builds rooms from the items of an image or of a copy. Confined to its shard's lock. */
 final class RoomRestore {
-    private final StreamSpace space;
-    private final Chunks chunks;
-    private final GroupSpace groups;
-    final Retention retention;
-    private final CauseIndex causes;
-    private final BodyReader items = new BodyReader();
+    private final ShardStreamStore space;
+    private final EventChunkAllocator chunks;
+    private final ConsumerGroupStore groups;
+    final RoomRetentionEnforcer retention;
+    private final EventCorrelationIndex causes;
+    private final OperationBodyReader items = new OperationBodyReader();
 
-    RoomRestore(StreamSpace space, Chunks chunks, GroupSpace groups, Retention retention, CauseIndex causes) {
+    RoomRestore(ShardStreamStore space, EventChunkAllocator chunks, ConsumerGroupStore groups, RoomRetentionEnforcer retention, EventCorrelationIndex causes) {
         this.space = space;
         this.chunks = chunks;
         this.groups = groups;
@@ -33,8 +33,8 @@ final class RoomRestore {
         long name = EncodedOperation.key(item);
         int nameLength = EncodedOperation.keyLength(item);
         int database = EncodedOperation.database(item);
-        Room found = space.tables().of(database).rooms.find(name, nameLength);
-        Room room = found == null ? space.addRoom(database, Memory.toArray(name, nameLength)) : found;
+        StreamRoom found = space.tables().of(database).rooms.find(name, nameLength);
+        StreamRoom room = found == null ? space.addRoom(database, RawMemory.toArray(name, nameLength)) : found;
         switch (type) {
             case OperationType.ROOM_ITEM -> {
                 if (room.epoch != 0) {
@@ -51,15 +51,15 @@ final class RoomRestore {
     }
 
     /** @param epoch 0 for that of the item */
-    void describe(Room room, long item, long epoch) {
-        long deadline = RoomItem.read(room, items.of(item));
+    void describe(StreamRoom room, long item, long epoch) {
+        long deadline = RoomImageCodec.read(room, items.of(item));
         room.epoch = epoch == 0 ? room.epoch : epoch;
         room.keys = room.config.compacted() ? space.newKeyIndex() : null;
         space.tables().expireAt(room, deadline);
     }
 
     /** Returns null for events that are kept for groups. */
-    private @Nullable Chunk chunk(Room room, long item) {
+    private @Nullable EventChunk chunk(StreamRoom room, long item) {
         long baseOffset = items.of(item).getLong();
         long baseMillis = items.getLong();
         long end = EncodedOperation.value(item) + EncodedOperation.valueLength(item);
@@ -67,18 +67,18 @@ final class RoomRestore {
             groups.groupsOf(room).kept().restore(~baseOffset, baseMillis, items.position(), end);
             return null;
         }
-        Chunk chunk = space.openChunk(room, baseOffset, baseMillis, 0);
+        EventChunk chunk = space.openChunk(room, baseOffset, baseMillis, 0);
         chunk.restore(chunks.slab(), chunks.larges, items.position(), end);
         return chunk;
     }
 
     /** Adds the next chunk to a copy. In the index of causes its events count as appended by the operation with this sequence. */
-    void copiedChunk(Room room, long item, long sequence) {
-        Chunk chunk = chunk(room, item);
+    void copiedChunk(StreamRoom room, long item, long sequence) {
+        EventChunk chunk = chunk(room, item);
         if (chunk != null) {
             for (int at = 0; at < chunk.count(); at++) {
-                if (Event.has(chunk.event(at), Event.CAUSAL)) {
-                    Event.setPlace(chunk.event(at), sequence << RoomWriter.PLACE_BITS | at);
+                if (StoredStreamEvent.has(chunk.event(at), StoredStreamEvent.CAUSAL)) {
+                    StoredStreamEvent.setPlace(chunk.event(at), sequence << RoomOperationExecutor.PLACE_BITS | at);
                 }
             }
             var _ = restored(room, chunk, 0);
@@ -89,12 +89,12 @@ final class RoomRestore {
     /** Completes an image. */
     void end() {
         groups.restoreEnd();
-        for (Room room : space.tables().all()) {
+        for (StreamRoom room : space.tables().all()) {
             if (room.epoch == 0) {
                 throw new IllegalStateException("image: events of a room that does not exist");
             }
             room.sortChunks();
-            if (room.trimmedTo == RoomItem.UNKNOWN) {
+            if (room.trimmedTo == RoomImageCodec.UNKNOWN) {
                 room.trimmedTo = room.firstOffset();
             }
             long next = 0;
@@ -109,25 +109,25 @@ final class RoomRestore {
     }
 
     /** Counts a chunk's events and adds them to the indexes; returns the lowest allowed offset of the next chunk. */
-    private long restored(Room room, Chunk chunk, long next) {
+    private long restored(StreamRoom room, EventChunk chunk, long next) {
         if (chunk.count() == 0 || chunk.baseOffset < next) {
             throw new IllegalStateException("image: chunks of a room contradict each other");
         }
         for (int at = 0; at < chunk.count(); at++) {
             long event = chunk.event(at);
             room.length++;
-            if (Event.has(event, Event.CAUSAL)) {
+            if (StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL)) {
                 chunk.causes += causes.add(chunk, event);
             }
-            KeyIndex keys = room.keys;
-            if (keys != null && Event.has(event, Event.KEYED) && Event.offset(event) >= room.compactedFrom) {
+            CompactionKeyIndex keys = room.keys;
+            if (keys != null && StoredStreamEvent.has(event, StoredStreamEvent.KEYED) && StoredStreamEvent.offset(event) >= room.compactedFrom) {
                 keys.add(event);
                 chunk.keyed++;
             }
         }
         room.bytes += chunk.bytes;
         // The size of an open chunk itself is already counted.
-        space.use(chunk.usedBytes() - Chunk.OVERHEAD_BYTES);
-        return Event.offset(chunk.lastEvent()) + 1;
+        space.use(chunk.usedBytes() - EventChunk.OVERHEAD_BYTES);
+        return StoredStreamEvent.offset(chunk.lastEvent()) + 1;
     }
 }

@@ -1,7 +1,7 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.family.Tally;
-import io.synap.engine.image.Versioned;
+import io.synap.engine.family.SingleWriterCounter;
+import io.synap.engine.image.MultiVersionValue;
 import io.synap.engine.index.NameTable;
 import io.synap.protocol.operation.Bytes;
 import java.util.Set;
@@ -10,15 +10,15 @@ import org.jspecify.annotations.Nullable;
 
 /** The rooms of one database in a shard. Confined to its shard's lock, except the counts and the marked names. */
 public final class RoomTable {
-    final NameTable<Room> rooms;
-    final Versioned<Integer> database;
-    final Tally count = new Tally();
-    final Tally expiringCount = new Tally();
+    final NameTable<StreamRoom> rooms;
+    final MultiVersionValue<Integer> database;
+    final SingleWriterCounter count = new SingleWriterCounter();
+    final SingleWriterCounter expiringCount = new SingleWriterCounter();
     final Set<Bytes> marked = ConcurrentHashMap.newKeySet();
 
     RoomTable(int database, long hashSeed) {
         this.rooms = new NameTable<>(hashSeed);
-        this.database = new Versioned<>(database);
+        this.database = new MultiVersionValue<>(database);
     }
 
     /** The number of rooms, including expired ones that are not removed yet. */
@@ -37,12 +37,12 @@ public final class RoomTable {
     }
 
     /** The room with this name, even if it is expired; null if there is none. */
-    public @Nullable Room find(Bytes name) {
+    public @Nullable StreamRoom find(Bytes name) {
         return rooms.find(name.toArray());
     }
 
     /** In the unsigned order of their names. */
-    public Iterable<Room> all() {
+    public Iterable<StreamRoom> all() {
         return rooms.all();
     }
 }

@@ -1,6 +1,6 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.image.ImageUnits;
+import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import java.util.ArrayList;
@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
 
 /** The rooms of a shard as keys: by database, by number and by deadline. Confined to its shard's lock, except where noted. */
 public final class RoomTables {
-    final NumberTable<Room> numbers = new NumberTable<>();
+    final HandleTable<StreamRoom> numbers = new HandleTable<>();
     private final long hashSeed;
-    private final ImageUnits units;
+    private final CopyOnWriteUnitRegistry units;
     private final AtomicReferenceArray<@Nullable RoomTable> tables =
             new AtomicReferenceArray<>(EncodedOperation.DATABASES);
     /** Stands for the databases that never had a room. */
     private final RoomTable empty;
 
-    private final TreeSet<Room> expiring =
-            new TreeSet<>(Comparator.comparingLong(Room::expiresAt).thenComparingLong(Room::epoch));
+    private final TreeSet<StreamRoom> expiring =
+            new TreeSet<>(Comparator.comparingLong(StreamRoom::expiresAt).thenComparingLong(StreamRoom::epoch));
     private Predicate<byte[]> marks = name -> false;
 
-    RoomTables(long hashSeed, ImageUnits units) {
+    RoomTables(long hashSeed, CopyOnWriteUnitRegistry units) {
         this.hashSeed = hashSeed;
         this.units = units;
         this.empty = new RoomTable(0, hashSeed);
@@ -47,8 +47,8 @@ public final class RoomTables {
     }
 
     /** The rooms of all databases, by database and name. */
-    public List<Room> all() {
-        List<Room> all = new ArrayList<>();
+    public List<StreamRoom> all() {
+        List<StreamRoom> all = new ArrayList<>();
         for (int database = 0; database < tables.length(); database++) {
             of(database).all().forEach(all::add);
         }
@@ -61,7 +61,7 @@ public final class RoomTables {
         all().forEach(this::mark);
     }
 
-    private void mark(Room room) {
+    private void mark(StreamRoom room) {
         if (marks.test(room.name())) {
             room.table().marked.add(Bytes.of(room.name()));
         }
@@ -73,24 +73,24 @@ public final class RoomTables {
     }
 
     /** Null if no room of the database has this number. */
-    public @Nullable Room byNumber(int database, long number) {
-        Room room = numbers.get(number);
+    public @Nullable StreamRoom byNumber(int database, long number) {
+        StreamRoom room = numbers.get(number);
         return room != null && room.database() == database ? room : null;
     }
 
     /** The room with the earliest deadline in all databases; null if none has one. */
-    public @Nullable Room firstToExpire() {
+    public @Nullable StreamRoom firstToExpire() {
         return expiring.isEmpty() ? null : expiring.first();
     }
 
-    void add(Room room) {
+    void add(StreamRoom room) {
         room.table().rooms.add(room);
         room.table().count.add(1);
         mark(room);
         countDeadline(room, 1);
     }
 
-    void remove(Room room) {
+    void remove(StreamRoom room) {
         room.table().rooms.remove(room);
         room.table().count.add(-1);
         room.table().marked.remove(Bytes.of(room.name()));
@@ -98,20 +98,20 @@ public final class RoomTables {
     }
 
     /** @param deadline 0 for none */
-    void expireAt(Room room, long deadline) {
+    void expireAt(StreamRoom room, long deadline) {
         countDeadline(room, -1);
         room.expiresAt = deadline;
         countDeadline(room, 1);
     }
 
-    private void countDeadline(Room room, int change) {
+    private void countDeadline(StreamRoom room, int change) {
         if (room.expiresAt != 0) {
             room.table().expiringCount.add(change);
             var _ = change > 0 ? expiring.add(room) : expiring.remove(room);
         }
     }
 
-    void move(Room room, int database, byte[] name) {
+    void move(StreamRoom room, int database, byte[] name) {
         remove(room);
         room.moveTo(make(database), name);
         add(room);
@@ -121,7 +121,7 @@ public final class RoomTables {
     void swap(int one, int other, List<Bytes> staying) {
         RoomTable first = make(one);
         RoomTable second = make(other);
-        List<Room> back = Stream.of(first, second)
+        List<StreamRoom> back = Stream.of(first, second)
                 .flatMap(table -> staying.stream().map(table::find))
                 .filter(Objects::nonNull)
                 .toList();
@@ -130,7 +130,7 @@ public final class RoomTables {
         tables.set(other, first);
         first.database.set(other, units);
         second.database.set(one, units);
-        for (Room room : back) {
+        for (StreamRoom room : back) {
             room.moveTo(room.database() == one ? first : second, room.name());
             add(room);
         }

@@ -1,7 +1,7 @@
 /**
  * Event-stream rooms: events with offsets and ids, stored in chunks outside the heap, with retention, compaction by
- * key, and an index of causes. {@link io.synap.engine.stream.StreamSpace} implements the family, readers use
- * {@link io.synap.engine.stream.Room}, and {@link io.synap.engine.stream.Event} is a single event.
+ * key, and an index of causes. {@link io.synap.engine.stream.ShardStreamStore} implements the family, readers use
+ * {@link io.synap.engine.stream.StreamRoom}, and {@link io.synap.engine.stream.StoredStreamEvent} is a single event.
  */
 @NullMarked
 package io.synap.engine.stream;

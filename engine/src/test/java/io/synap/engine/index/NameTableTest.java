@@ -2,8 +2,8 @@ package io.synap.engine.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.Seed;
-import io.synap.protocol.memory.Memory;
+import io.synap.engine.RandomTestSeed;
+import io.synap.protocol.memory.RawMemory;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 final class NameTableTest {
-    private record Thing(String text) implements Named {
+    private record Thing(String text) implements NameTableEntry {
         @Override
         public byte[] name() {
             return text.getBytes(StandardCharsets.ISO_8859_1);
@@ -25,7 +25,7 @@ final class NameTableTest {
 
     @Test
     void behavesLikeASortedMap() {
-        SplittableRandom random = Seed.random("behavesLikeASortedMap");
+        SplittableRandom random = RandomTestSeed.random("behavesLikeASortedMap");
         TreeMap<String, Thing> model = new TreeMap<>();
         for (int i = 0; i < 50_000; i++) {
             // Grows and shrinks in turns, so that slots are reused many times.
@@ -74,7 +74,7 @@ final class NameTableTest {
         byte[] name = text.getBytes(StandardCharsets.ISO_8859_1);
         try (Arena arena = Arena.ofConfined()) {
             long address = arena.allocate(Math.max(1, name.length)).address();
-            Memory.copy(name, 0, address, name.length);
+            RawMemory.copy(name, 0, address, name.length);
             return table.find(address, name.length);
         }
     }

@@ -3,9 +3,9 @@ package io.synap.engine.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.engine.Seed;
+import io.synap.engine.RandomTestSeed;
 import io.synap.engine.memory.PagePool;
-import io.synap.engine.memory.Slab;
+import io.synap.engine.memory.SlabAllocator;
 import java.util.Comparator;
 import java.util.NavigableMap;
 import java.util.SortedMap;
@@ -21,7 +21,7 @@ final class OrderedIndexTest {
             Comparator.comparingLong(Item::deadline).thenComparingLong(Item::sequence);
 
     private final PagePool pool = new PagePool();
-    private final Slab slab = new Slab(pool);
+    private final SlabAllocator slab = new SlabAllocator(pool);
     private final OrderedIndex index = new OrderedIndex(slab);
 
     @AfterEach
@@ -31,7 +31,7 @@ final class OrderedIndexTest {
 
     @Test
     void behavesLikeASortedMap() {
-        SplittableRandom random = Seed.random("behavesLikeASortedMap");
+        SplittableRandom random = RandomTestSeed.random("behavesLikeASortedMap");
         for (int spread : new int[] {10, 1_000, 1_000_000}) {
             TreeMap<Item, Long> model = new TreeMap<>(ORDER);
             long sequence = 0;

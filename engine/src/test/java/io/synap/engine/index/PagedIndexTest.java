@@ -2,11 +2,11 @@ package io.synap.engine.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.Seed;
-import io.synap.engine.image.ImageItems;
-import io.synap.engine.image.ImageUnits;
+import io.synap.engine.RandomTestSeed;
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.memory.PagePool;
-import io.synap.engine.memory.Slab;
+import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.operation.OperationType;
 import java.util.HashMap;
 import java.util.List;
@@ -19,12 +19,12 @@ import org.junit.jupiter.api.Test;
 
 final class PagedIndexTest {
     private final PagePool pool = new PagePool();
-    private final Slab slab = new Slab(pool);
-    private final ImageUnits units = new ImageUnits();
+    private final SlabAllocator slab = new SlabAllocator(pool);
+    private final CopyOnWriteUnitRegistry units = new CopyOnWriteUnitRegistry();
     /** The blocks in the image, by number. */
     private final Map<Long, Long> written = new HashMap<>();
 
-    private final PagedIndex index = new PagedIndex(slab, units, new PagedIndex.Tenant() {
+    private final PagedIndex index = new PagedIndex(slab, units, new PagedIndex.BlockOwner() {
         @Override
         public long imageBytes(long block) {
             return 8;
@@ -32,11 +32,11 @@ final class PagedIndexTest {
 
         @Override
         public long pageBytes() {
-            return ImageItems.itemBytes(0, 0, 0);
+            return ShardImageBuffer.itemBytes(0, 0, 0);
         }
 
         @Override
-        public void write(PagedIndex.Page page, ImageItems target) {
+        public void write(PagedIndex.Page page, ShardImageBuffer target) {
             // Adds a few bytes for each page, so that slices end.
             target.end(target.begin(0, OperationType.IMAGE_FIRST, 0, 0, 0, 0, 0));
             int count = 0;
@@ -57,7 +57,7 @@ final class PagedIndexTest {
 
     @Test
     void behavesLikeASortedMap() {
-        SplittableRandom random = Seed.random("behavesLikeASortedMap");
+        SplittableRandom random = RandomTestSeed.random("behavesLikeASortedMap");
         for (int spread : new int[] {300, 5_000, 1_000_000}) {
             TreeMap<Long, Long> model = new TreeMap<>();
             for (int i = 0; i < 100_000; i++) {
@@ -97,13 +97,13 @@ final class PagedIndexTest {
     /** Whatever changes while an image is read in slices, it contains the state at its start. */
     @Test
     void anImageIsOfOneMoment() {
-        SplittableRandom random = Seed.random("anImageIsOfOneMoment");
+        SplittableRandom random = RandomTestSeed.random("anImageIsOfOneMoment");
         Map<Long, Long> now = new TreeMap<>();
         for (int round = 0; round < 50; round++) {
             change(random, now, 2_000);
             written.clear();
             Map<Long, Long> expected = Map.copyOf(now);
-            try (ImageItems items = new ImageItems(1)) {
+            try (ShardImageBuffer items = new ShardImageBuffer(1)) {
                 int place = units.open(unit -> units.write(unit, items));
                 int at = 0;
                 while (at >= 0) {

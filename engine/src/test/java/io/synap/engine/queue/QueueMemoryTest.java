@@ -2,9 +2,9 @@ package io.synap.engine.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.Seed;
+import io.synap.engine.RandomTestSeed;
 import io.synap.engine.memory.LargeValue;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.QueueOperation.Receipt;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 final class QueueMemoryTest {
     private static final String PAYLOAD = "x".repeat(100);
 
-    private final QueueStore store = new QueueStore();
+    private final QueueEngineFixture store = new QueueEngineFixture();
     private long usedByEmptyQueue;
 
     @BeforeEach
@@ -53,10 +53,10 @@ final class QueueMemoryTest {
 
     @Test
     void manyQueuesKeepFewIdleConsumersEach() {
-        Consumers consumers = new Consumers(1);
+        QueueConsumerTable consumers = new QueueConsumerTable(1);
         NativeBuffer name = new NativeBuffer(Long.BYTES);
         for (long i = 0; i < 200; i++) {
-            Memory.putLong(name.address(), i);
+            RawMemory.putLong(name.address(), i);
             var _ = consumers.add(name.address(), Long.BYTES, 128);
         }
         assertThat(consumers.all()).hasSizeLessThan(10);
@@ -72,7 +72,7 @@ final class QueueMemoryTest {
 
     @Test
     void acknowledgedMessagesLeaveNothingBehind() {
-        SplittableRandom random = Seed.random("acknowledgedMessagesLeaveNothingBehind");
+        SplittableRandom random = RandomTestSeed.random("acknowledgedMessagesLeaveNothingBehind");
         publish(5_000, PAYLOAD);
         publish(20, "x".repeat(100_000));
         List<Long> ids = new ArrayList<>(store.receiveIds("c", 5_020));
@@ -81,7 +81,7 @@ final class QueueMemoryTest {
         store.tidy();
         assertThat(store.shard.usedBytes()).isEqualTo(usedByEmptyQueue);
         assertThat(store.shard.queues().slabBytes()).isZero();
-        store.apply(new QueueOperation.Delete(QueueStore.name()));
+        store.apply(new QueueOperation.Delete(QueueEngineFixture.name()));
         assertThat(store.shard.usedBytes()).isZero();
     }
 
@@ -118,7 +118,7 @@ final class QueueMemoryTest {
         assertThat(store.shard.usedBytes()).isEqualTo(usedByEmptyQueue);
         assertThat(store.shard.queues().slabBytes()).isEqualTo(full);
         int slices = 1;
-        while (store.shard.tidy()) {
+        while (store.shard.reclaimMemory()) {
             slices++;
         }
         assertThat(slices).isGreaterThan(40);
@@ -156,7 +156,7 @@ final class QueueMemoryTest {
                 Arena arena = Arena.ofConfined()) {
             long copy = arena.allocate(value.length()).address();
             value.copy(0, value.length(), copy);
-            assertThat(new String(Memory.toArray(copy, value.length()), StandardCharsets.ISO_8859_1))
+            assertThat(new String(RawMemory.toArray(copy, value.length()), StandardCharsets.ISO_8859_1))
                     .isEqualTo(large);
         }
         store.tidy();
@@ -169,10 +169,10 @@ final class QueueMemoryTest {
         String large = "abcdefghij".repeat(5_000);
         store.publish(large);
         store.reject(store.receiveOne("c").receipt(), "too large for me");
-        try (QueueStore copy = new QueueStore()) {
+        try (QueueEngineFixture copy = new QueueEngineFixture()) {
             copy.restore(store.image(), new SplittableRandom(1), store.shard.sequence(), store.shard.time());
             copy.now = store.now;
-            copy.apply(new QueueOperation.Redrive(QueueStore.name(), List.of(1L)));
+            copy.apply(new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(1L)));
             assertThat(copy.receiveOne("c").payload()).isEqualTo(large);
         }
     }
@@ -182,7 +182,7 @@ final class QueueMemoryTest {
         store.configure(QueueSetting.LEASE_MILLIS, 1_000);
         for (int i = 0; i < 3_000; i++) {
             store.publish("m");
-            QueueStore.Received received = store.receiveOne("c" + i);
+            QueueEngineFixture.Received received = store.receiveOne("c" + i);
             if (i % 2 == 0) {
                 store.ack(received.receipt());
             }
@@ -194,10 +194,10 @@ final class QueueMemoryTest {
     }
 
     private void publish(int messages, String payload) {
-        QueueOperation.Message message = QueueStore.message(payload);
+        QueueOperation.Message message = QueueEngineFixture.message(payload);
         for (int i = 0; i < messages; i += 100) {
             var batch = Collections.nCopies(Math.min(100, messages - i), message);
-            store.apply(new QueueOperation.Publish(QueueStore.name(), batch));
+            store.apply(new QueueOperation.Publish(QueueEngineFixture.name(), batch));
         }
     }
 }

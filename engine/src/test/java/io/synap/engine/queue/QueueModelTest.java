@@ -2,8 +2,8 @@ package io.synap.engine.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.Seed;
-import io.synap.engine.family.Outcome;
+import io.synap.engine.RandomTestSeed;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.QueueSetting;
 import java.util.ArrayList;
@@ -19,19 +19,19 @@ import org.junit.jupiter.api.Test;
 final class QueueModelTest {
     @Test
     void everyOperationBehavesLikeTheModel() {
-        SplittableRandom random = Seed.random("everyOperationBehavesLikeTheModel");
+        SplittableRandom random = RandomTestSeed.random("everyOperationBehavesLikeTheModel");
         for (int round = 0; round < 12; round++) {
-            RandomQueueHistory history = new RandomQueueHistory(random, false);
-            ModelQueue model = new ModelQueue();
-            try (QueueStore store = new QueueStore(random.nextLong())) {
+            RandomQueueOperations history = new RandomQueueOperations(random, false);
+            QueueReferenceModel model = new QueueReferenceModel();
+            try (QueueEngineFixture store = new QueueEngineFixture(random.nextLong())) {
                 for (int i = 0; i < 4_000; i++) {
                     Operation operation = history.next();
                     String context =
                             round + "." + i + ": " + operation.getClass().getSimpleName();
                     model.apply(operation, history.now);
                     store.now = history.now;
-                    List<QueueStore.Received> received = new ArrayList<>();
-                    Outcome outcome = store.apply(operation, received);
+                    List<QueueEngineFixture.Received> received = new ArrayList<>();
+                    OperationOutcome outcome = store.apply(operation, received);
                     history.received(received);
                     assertThat(outcome.rejection()).as(context).isEqualTo(model.rejection);
                     assertThat(received).as(context).isEqualTo(model.received);
@@ -45,14 +45,14 @@ final class QueueModelTest {
                         assertOneInFlightPerKey(context, model);
                     }
                     if (i % 7 == 0) {
-                        store.shard.tidy();
+                        store.shard.reclaimMemory();
                     }
                 }
             }
         }
     }
 
-    private static void assertItems(String context, Outcome outcome, ModelQueue model) {
+    private static void assertItems(String context, OperationOutcome outcome, QueueReferenceModel model) {
         assertThat(outcome.count()).as(context).isEqualTo(model.errors.size());
         for (int item = 0; item < outcome.count(); item++) {
             assertThat(outcome.itemError(item)).as(context).isEqualTo(model.errors.get(item));
@@ -60,17 +60,17 @@ final class QueueModelTest {
         }
     }
 
-    private static void assertSame(String context, Queue queue, ModelQueue model) {
+    private static void assertSame(String context, Queue queue, QueueReferenceModel model) {
         Map<MessageState, Long> counts = new HashMap<>();
         Set<String> consumers = new HashSet<>();
-        for (ModelMessage item : model.live.values()) {
+        for (ReferenceModelMessage item : model.live.values()) {
             long message = queue.find(item.id);
             assertThat(message).as(context + ", message " + item.id).isNotZero();
-            assertThat(Message.state(message)).as(context).isEqualTo(item.state);
-            assertThat(QueueStore.received(message))
+            assertThat(QueueMessageBlock.state(message)).as(context).isEqualTo(item.state);
+            assertThat(QueueEngineFixture.received(message))
                     .as(context)
                     .isEqualTo(
-                            new QueueStore.Received(item.id, item.delivery, item.count, item.priority, item.payload()));
+                            new QueueEngineFixture.Received(item.id, item.delivery, item.count, item.priority, item.payload()));
             counts.merge(item.state, 1L, Long::sum);
             if (item.leased()) {
                 consumers.add(item.consumer);
@@ -103,14 +103,14 @@ final class QueueModelTest {
         long cursor = 0;
         do {
             cursor = queue.deadLetters(
-                    cursor, 4, letter -> letters.add(Message.id(letter) + " " + Message.deathReason(letter)));
+                    cursor, 4, letter -> letters.add(QueueMessageBlock.id(letter) + " " + QueueMessageBlock.deathReason(letter)));
         } while (cursor != 0);
         return letters;
     }
 
-    private static void assertOneInFlightPerKey(String context, ModelQueue model) {
+    private static void assertOneInFlightPerKey(String context, QueueReferenceModel model) {
         Set<String> leased = new HashSet<>();
-        for (ModelMessage item : model.live.values()) {
+        for (ReferenceModelMessage item : model.live.values()) {
             String key = item.message.orderingKey().toString();
             if (item.leased() && !key.isEmpty()) {
                 assertThat(leased.add(key)).as(context + ", key " + key).isTrue();
@@ -120,11 +120,11 @@ final class QueueModelTest {
 
     @Test
     void noMessageIsLostOrRepeatedWithoutARedelivery() {
-        SplittableRandom random = Seed.random("noMessageIsLostOrRepeatedWithoutARedelivery");
-        try (QueueStore store = new QueueStore(random.nextLong())) {
+        SplittableRandom random = RandomTestSeed.random("noMessageIsLostOrRepeatedWithoutARedelivery");
+        try (QueueEngineFixture store = new QueueEngineFixture(random.nextLong())) {
             store.configure(QueueSetting.MAX_DELIVERIES, 60_000);
             Set<String> acknowledged = new HashSet<>();
-            Map<Long, QueueStore.Received> inFlight = new HashMap<>();
+            Map<Long, QueueEngineFixture.Received> inFlight = new HashMap<>();
             int published = 0;
             while (acknowledged.size() < 5_000) {
                 store.now += random.nextInt(400);
@@ -135,12 +135,12 @@ final class QueueModelTest {
                             .delay(random.nextInt(5) == 0 ? 100 : 0)
                             .build());
                 }
-                for (QueueStore.Received each : store.receive("c" + random.nextInt(5), random.nextInt(1, 30))) {
-                    QueueStore.Received before = inFlight.put(each.id(), each);
+                for (QueueEngineFixture.Received each : store.receive("c" + random.nextInt(5), random.nextInt(1, 30))) {
+                    QueueEngineFixture.Received before = inFlight.put(each.id(), each);
                     assertThat(each.delivery()).isEqualTo(before == null ? 1 : before.delivery() + 1);
                     assertThat(acknowledged).doesNotContain(each.payload());
                 }
-                for (QueueStore.Received each : List.copyOf(inFlight.values())) {
+                for (QueueEngineFixture.Received each : List.copyOf(inFlight.values())) {
                     int what = random.nextInt(10);
                     if (what < 5 && store.ack(each.receipt()) == null) {
                         assertThat(acknowledged.add(each.payload())).isTrue();

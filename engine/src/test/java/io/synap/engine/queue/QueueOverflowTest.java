@@ -3,7 +3,7 @@ package io.synap.engine.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.synap.engine.family.Outcome;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.QueueCodec;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Queues that drop old messages to free space for new ones. */
 final class QueueOverflowTest {
-    private final QueueStore store = new QueueStore();
+    private final QueueEngineFixture store = new QueueEngineFixture();
 
     @AfterEach
     void close() {
@@ -39,7 +39,7 @@ final class QueueOverflowTest {
         }
         assertThat(store.queue().depth()).isEqualTo(3);
         assertThat(store.letters())
-                .extracting(QueueStore.Letter::id, QueueStore.Letter::reason)
+                .extracting(QueueEngineFixture.Letter::id, QueueEngineFixture.Letter::reason)
                 .containsExactly(tuple(2L, DeathReason.MAX_LENGTH), tuple(3L, DeathReason.MAX_LENGTH));
         store.receive("c", 2);
         assertThat(refused("x"))
@@ -57,7 +57,7 @@ final class QueueOverflowTest {
         store.publish("ready");
         for (long dropped = 2; dropped <= 4; dropped++) {
             store.publish("m");
-            assertThat(store.letters()).extracting(QueueStore.Letter::id).last().isEqualTo(dropped);
+            assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).last().isEqualTo(dropped);
         }
         assertThat(store.receiveIds("c", 5)).containsExactly(5L, 6L, 7L);
     }
@@ -66,12 +66,12 @@ final class QueueOverflowTest {
     void leasedMessagesCountForTheSizeLimit() {
         dropBeyond(QueueSetting.MAX_BYTES, 1_000);
         store.publish("x".repeat(500));
-        QueueStore.Received held = store.receiveOne("c");
+        QueueEngineFixture.Received held = store.receiveOne("c");
         assertThat(refused("x".repeat(500))).isEqualTo(ErrorCode.QUEUE_FULL);
         assertThat(store.queue().bytes()).isLessThanOrEqualTo(1_000);
         store.nack(held.receipt(), 0, "");
         assertThat(store.publish("x".repeat(500))).isEqualTo(2);
-        assertThat(store.letters()).extracting(QueueStore.Letter::id).containsExactly(1L);
+        assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).containsExactly(1L);
     }
 
     @Test
@@ -92,24 +92,24 @@ final class QueueOverflowTest {
     void aLogOfAnEarlierVersionDropsTheSameMessagesAsThen() {
         dropBeyond(QueueSetting.MAX_DEPTH, 2);
         publishAsBefore(new MessageBuilder("delayed").delay(60_000).build());
-        publishAsBefore(QueueStore.message("ready"));
-        publishAsBefore(QueueStore.message("m"));
-        assertThat(store.letters()).extracting(QueueStore.Letter::id).containsExactly(2L);
+        publishAsBefore(QueueEngineFixture.message("ready"));
+        publishAsBefore(QueueEngineFixture.message("m"));
+        assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).containsExactly(2L);
         dropBeyond(QueueSetting.MAX_BYTES, 1_000);
-        publishAsBefore(QueueStore.message("x".repeat(500)));
+        publishAsBefore(QueueEngineFixture.message("x".repeat(500)));
         store.receive("c", 5);
-        publishAsBefore(QueueStore.message("x".repeat(500)));
-        assertThat(store.letters()).extracting(QueueStore.Letter::id).last().isEqualTo(5L);
+        publishAsBefore(QueueEngineFixture.message("x".repeat(500)));
+        assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).last().isEqualTo(5L);
     }
 
     private void publishAsBefore(QueueOperation.Message message) {
-        Outcome outcome = store.applyWithout(
-                QueueCodec.DROPS_BY_ID, new QueueOperation.Publish(QueueStore.name(), List.of(message)));
+        OperationOutcome outcome = store.applyWithout(
+                QueueCodec.DROPS_BY_ID, new QueueOperation.Publish(QueueEngineFixture.name(), List.of(message)));
         assertThat(outcome.rejection()).isNull();
     }
 
     private @Nullable ErrorCode refused(String payload) {
-        return store.apply(new QueueOperation.Publish(QueueStore.name(), List.of(QueueStore.message(payload))))
+        return store.apply(new QueueOperation.Publish(QueueEngineFixture.name(), List.of(QueueEngineFixture.message(payload))))
                 .rejection();
     }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Publishing dead letters again. */
 final class QueueRedriveTest {
-    private final QueueStore store = new QueueStore();
+    private final QueueEngineFixture store = new QueueEngineFixture();
 
     @BeforeEach
     void create() {
@@ -31,17 +31,17 @@ final class QueueRedriveTest {
     @Test
     void aMessageRedrivenByIdStartsAgainAndKeepsItsHistory() {
         die(1, "bad");
-        assertThat(store.apply(new QueueOperation.Redrive(QueueStore.name(), List.of(1L, 2L)))
+        assertThat(store.apply(new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(1L, 2L)))
                         .itemError(1))
                 .isEqualTo(ErrorCode.MESSAGE_NOT_FOUND);
         assertThat(store.letters()).isEmpty();
-        QueueStore.Received again = store.receiveOne("c");
-        assertThat(again).isEqualTo(new QueueStore.Received(1, 2, 1, 4, "m"));
+        QueueEngineFixture.Received again = store.receiveOne("c");
+        assertThat(again).isEqualTo(new QueueEngineFixture.Received(1, 2, 1, 4, "m"));
         store.reject(again.receipt(), "");
         assertThat(store.letters())
-                .containsExactly(new QueueStore.Letter(
+                .containsExactly(new QueueEngineFixture.Letter(
                         1, DeathReason.REJECTED, 2, "bad", List.of("rejected@1", "redriven@1", "rejected@2")));
-        assertThat(Message.firstDiedMillis(store.queue().find(1))).isEqualTo(store.now);
+        assertThat(QueueMessageBlock.firstDiedMillis(store.queue().find(1))).isEqualTo(store.now);
     }
 
     @Test
@@ -49,7 +49,7 @@ final class QueueRedriveTest {
         die(1, "");
         store.configure(QueueSetting.MAX_DEPTH, 1);
         store.publish("m");
-        assertThat(store.apply(new QueueOperation.Redrive(QueueStore.name(), List.of(1L)))
+        assertThat(store.apply(new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(1L)))
                         .itemError(0))
                 .isEqualTo(ErrorCode.QUEUE_FULL);
         assertThat(begin(0, "", 0, 0, 0, 0)).isZero();
@@ -72,15 +72,15 @@ final class QueueRedriveTest {
         assertThat(begin(0, "such", 0, 0, 1, 0)).isEqualTo(1);
         assertThat(begin(0, "", 0, between, 0, 0)).isEqualTo(3);
         assertThat(begin(0, "timeout", 0, 0, 0, 0)).isZero();
-        assertThat(store.letters()).extracting(QueueStore.Letter::id).containsExactly(5L);
+        assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).containsExactly(5L);
         assertThat(store.receiveIds("c", 10)).containsExactly(1L, 2L, 3L, 4L, 6L);
-        assertThat(Message.ttlDeadline(store.queue().find(6))).isEqualTo(Long.MAX_VALUE);
+        assertThat(QueueMessageBlock.ttlDeadline(store.queue().find(6))).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
     void redrivenMessagesNoLongerExpire() {
         rejectWithTtl(5);
-        store.apply(new QueueOperation.Redrive(QueueStore.name(), List.of(1L)));
+        store.apply(new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(1L)));
         begin(0, "", 0, 0, 0, 0);
         store.now += 5;
         assertThat(store.advance()).isZero();
@@ -90,12 +90,12 @@ final class QueueRedriveTest {
     @Test
     void inALogOfAnEarlierVersionWhatIsRedrivenExpires() {
         rejectWithTtl(5);
-        store.applyWithout(QueueCodec.WITHOUT_TTL, new QueueOperation.Redrive(QueueStore.name(), List.of(1L)));
+        store.applyWithout(QueueCodec.WITHOUT_TTL, new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(1L)));
         store.applyWithout(QueueCodec.REDRIVES_WITHOUT_TTL, beginning(0, "", 0, 0, 0, 0));
         store.now += 5;
         assertThat(store.advance()).isEqualTo(2);
         assertThat(store.letters())
-                .extracting(QueueStore.Letter::reason)
+                .extracting(QueueEngineFixture.Letter::reason)
                 .containsExactly(DeathReason.EXPIRED, DeathReason.EXPIRED);
     }
 
@@ -159,9 +159,9 @@ final class QueueRedriveTest {
         assertThat(store.queue().redrive()).isEqualTo(new RedriveStatus(true, true, 10, 5));
         store.now += 10_000;
         assertThat(store.advance()).isZero();
-        assertThat(store.apply(new QueueOperation.EndRedrive(QueueStore.name())).number())
+        assertThat(store.apply(new QueueOperation.EndRedrive(QueueEngineFixture.name())).number())
                 .isEqualTo(1);
-        assertThat(store.apply(new QueueOperation.EndRedrive(QueueStore.name())).applied())
+        assertThat(store.apply(new QueueOperation.EndRedrive(QueueEngineFixture.name())).applied())
                 .isFalse();
         assertThat(begin(0, "again", 0, 0, 0, 0))
                 .as("another one may be started")
@@ -178,7 +178,7 @@ final class QueueRedriveTest {
         assertThat(store.queue().redrive()).isEqualTo(new RedriveStatus(true, false, 2, 0));
         store.now += 1_000;
         store.advance();
-        assertThat(store.letters()).extracting(QueueStore.Letter::id).containsExactly(3L, 4L, 8L);
+        assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).containsExactly(3L, 4L, 8L);
         store.now += 2_000;
         store.advance();
         store.now += 2_000;
@@ -190,14 +190,14 @@ final class QueueRedriveTest {
     @Test
     void theNumberOfRedrivesIsLimitedAndOneStopEndsAll() {
         die(100, "");
-        for (int i = 0; i < Redrives.ACTIVE_MAX; i++) {
+        for (int i = 0; i < QueueRedriveRegistry.ACTIVE_MAX; i++) {
             assertThat(begin(0, "", 0, 0, 0, 1)).isEqualTo(1);
         }
         long digest = store.shard.digest();
         assertThat(begin(0, "", 0, 0, 0, 1)).isZero();
         assertThat(store.outcome.rejection()).isEqualTo(ErrorCode.LIMIT_REACHED);
         assertThat(store.shard.digest()).isEqualTo(digest);
-        store.apply(new QueueOperation.EndRedrive(QueueStore.name()));
+        store.apply(new QueueOperation.EndRedrive(QueueEngineFixture.name()));
         store.now += 1_000;
         assertThat(store.advance()).isZero();
         assertThat(begin(0, "", 0, 0, 2, 0)).isEqualTo(2);
@@ -220,10 +220,10 @@ final class QueueRedriveTest {
     void theOldestOfTooManyDeadLettersAreRemoved() {
         store.configure(QueueSetting.DEAD_LETTERS_MAX, 3);
         die(5, "");
-        assertThat(store.letters()).extracting(QueueStore.Letter::id).containsExactly(3L, 4L, 5L);
+        assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).containsExactly(3L, 4L, 5L);
         store.configure(QueueSetting.DEAD_LETTERS_MAX, 1);
         store.advance();
-        assertThat(store.letters()).extracting(QueueStore.Letter::id).containsExactly(5L);
+        assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).containsExactly(5L);
         store.configure(QueueSetting.DEAD_LETTERS_MAX, 0);
         store.advance();
         die(1, "");
@@ -241,7 +241,7 @@ final class QueueRedriveTest {
         assertThat(store.advance()).isZero();
         store.now += 1;
         assertThat(store.advance()).isEqualTo(1);
-        assertThat(store.letters()).extracting(QueueStore.Letter::id).containsExactly(2L);
+        assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).containsExactly(2L);
     }
 
     private void die(int messages, String error) {
@@ -260,6 +260,6 @@ final class QueueRedriveTest {
     private static QueueOperation beginning(
             int reason, String error, long diedFrom, long diedBefore, long most, int perSecond) {
         return new QueueOperation.BeginRedrive(
-                QueueStore.name(), reason, Bytes.utf8(error), diedFrom, diedBefore, most, perSecond);
+                QueueEngineFixture.name(), reason, Bytes.utf8(error), diedFrom, diedBefore, most, perSecond);
     }
 }

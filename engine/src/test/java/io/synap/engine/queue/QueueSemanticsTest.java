@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** The functions of queues, one at a time. */
 final class QueueSemanticsTest {
-    private final QueueStore store = new QueueStore();
+    private final QueueEngineFixture store = new QueueEngineFixture();
 
     @BeforeEach
     void create() {
@@ -39,8 +39,8 @@ final class QueueSemanticsTest {
     void messagesAreReceivedInTheOrderOfTheirIdsAndGoneOnceAcknowledged() {
         assertThat(store.publish("a")).isEqualTo(1);
         assertThat(store.publish("b")).isEqualTo(2);
-        List<QueueStore.Received> received = store.receive("c1", 10);
-        assertThat(received).extracting(QueueStore.Received::payload).containsExactly("a", "b");
+        List<QueueEngineFixture.Received> received = store.receive("c1", 10);
+        assertThat(received).extracting(QueueEngineFixture.Received::payload).containsExactly("a", "b");
         assertThat(store.receive("c2", 10)).isEmpty();
         assertThat(store.ack(received.getFirst().receipt())).isNull();
         assertThat(store.ack(received.getFirst().receipt())).isEqualTo(ErrorCode.MESSAGE_NOT_FOUND);
@@ -53,13 +53,13 @@ final class QueueSemanticsTest {
     void unknownNamesAreRefusedAndUseNoSequence() {
         long sequence = store.shard.sequence();
         Bytes other = Bytes.utf8("{q}other");
-        assertThat(store.apply(new QueueOperation.Publish(other, List.of(QueueStore.message("x"))))
+        assertThat(store.apply(new QueueOperation.Publish(other, List.of(QueueEngineFixture.message("x"))))
                         .rejection())
                 .isEqualTo(ErrorCode.QUEUE_NOT_FOUND);
         assertThat(store.apply(new QueueOperation.Configure(other, Mode.UPDATE, Map.of()))
                         .rejection())
                 .isEqualTo(ErrorCode.QUEUE_NOT_FOUND);
-        assertThat(store.apply(new QueueOperation.Configure(QueueStore.name(), Mode.CREATE, Map.of()))
+        assertThat(store.apply(new QueueOperation.Configure(QueueEngineFixture.name(), Mode.CREATE, Map.of()))
                         .rejection())
                 .isEqualTo(ErrorCode.QUEUE_EXISTS);
         assertThat(store.configure(Map.of()).applied()).isFalse();
@@ -80,7 +80,7 @@ final class QueueSemanticsTest {
         }
         store.publish("middle");
         assertThat(store.receive("c", 10))
-                .extracting(QueueStore.Received::payload)
+                .extracting(QueueEngineFixture.Received::payload)
                 .containsExactly("high", "high", "high", "low", "high", "high", "high", "low", "middle", "low");
     }
 
@@ -91,7 +91,7 @@ final class QueueSemanticsTest {
             store.publish(new MessageBuilder("m").priority(i % 10).build());
         }
         assertThat(store.receive("c", 100))
-                .extracting(QueueStore.Received::priority)
+                .extracting(QueueEngineFixture.Received::priority)
                 .isSortedAccordingTo((a, b) -> b - a);
     }
 
@@ -103,7 +103,7 @@ final class QueueSemanticsTest {
         assertThat(store.receiveIds("c", 3)).containsExactly(1L, 2L, 3L);
         assertThat(store.nack(new Receipt(2, 1), 0, "")).isNull();
         assertThat(store.receive("c", 2))
-                .extracting(QueueStore.Received::id, QueueStore.Received::delivery)
+                .extracting(QueueEngineFixture.Received::id, QueueEngineFixture.Received::delivery)
                 .containsExactly(tuple(2L, 2), tuple(4L, 1));
     }
 
@@ -124,7 +124,7 @@ final class QueueSemanticsTest {
         store.configure(QueueSetting.MAX_DELIVERIES, 2);
         store.publish("m");
         for (int delivery = 1; delivery <= 9; delivery++) {
-            QueueStore.Received received = store.receiveOne("c");
+            QueueEngineFixture.Received received = store.receiveOne("c");
             assertThat(received.delivery()).isEqualTo(delivery);
             assertThat(received.count()).isEqualTo(1);
             assertThat(store.nack(received.receipt(), QueueCodec.RELEASE, "")).isNull();
@@ -133,7 +133,7 @@ final class QueueSemanticsTest {
                 .isNull();
         assertThat(store.nack(store.receiveOne("c").receipt(), 0, "second failure"))
                 .isNull();
-        assertThat(store.letters()).extracting(QueueStore.Letter::reason).containsExactly(DeathReason.MAX_DELIVERIES);
+        assertThat(store.letters()).extracting(QueueEngineFixture.Letter::reason).containsExactly(DeathReason.MAX_DELIVERIES);
     }
 
     @Test
@@ -167,8 +167,8 @@ final class QueueSemanticsTest {
             store.publish(new MessageBuilder(id).dedup(id).build());
         }
         store.ack(store.receiveOne("c").receipt());
-        QueueStore.Received leased = store.receiveOne("c");
-        store.apply(new QueueOperation.Remove(QueueStore.name(), false, List.of(4L)));
+        QueueEngineFixture.Received leased = store.receiveOne("c");
+        store.apply(new QueueOperation.Remove(QueueEngineFixture.name(), false, List.of(4L)));
         assertThat(store.publish(new MessageBuilder("m").dedup("removed").build()))
                 .isEqualTo(5);
         assertThat(store.purge(Scope.READY)).isEqualTo(2);
@@ -217,7 +217,7 @@ final class QueueSemanticsTest {
     void anExpiredLeaseIsRedeliveredToAnotherConsumer() {
         store.configure(QueueSetting.LEASE_MILLIS, 30_000);
         store.publish("m");
-        QueueStore.Received first = store.receiveOne("c1");
+        QueueEngineFixture.Received first = store.receiveOne("c1");
         store.now += 29_999;
         assertThat(store.receive("c2", 1)).isEmpty();
         store.now += 1;
@@ -225,7 +225,7 @@ final class QueueSemanticsTest {
         assertThat(store.ack(first.receipt())).isEqualTo(ErrorCode.LEASE_LOST);
         assertThat(store.count(MessageState.DELAYED)).isEqualTo(1);
         store.now += 1_000;
-        QueueStore.Received second = store.receiveOne("c2");
+        QueueEngineFixture.Received second = store.receiveOne("c2");
         assertThat(second.delivery()).isEqualTo(2);
         assertThat(store.ack(first.receipt())).isEqualTo(ErrorCode.LEASE_LOST);
         assertThat(store.ack(second.receipt())).isNull();
@@ -235,7 +235,7 @@ final class QueueSemanticsTest {
     @Test
     void aLateAckIsAcceptedUntilItsLeaseIsEnded() {
         store.publish("m");
-        QueueStore.Received received = store.receiveOne("c");
+        QueueEngineFixture.Received received = store.receiveOne("c");
         store.now += 40_000;
         assertThat(store.ack(received.receipt())).isNull();
         assertThat(store.advance()).isZero();
@@ -244,7 +244,7 @@ final class QueueSemanticsTest {
     @Test
     void extendingALeaseMovesItsEnd() {
         store.publish("m");
-        QueueStore.Received received = store.receive("c", 1, 1_000, false).getFirst();
+        QueueEngineFixture.Received received = store.receive("c", 1, 1_000, false).getFirst();
         store.now += 900;
         assertThat(store.extend(received.receipt(), 1_000)).isNull();
         store.now += 999;
@@ -266,9 +266,9 @@ final class QueueSemanticsTest {
         store.nack(store.receiveOne("c").receipt(), 0, "third");
         assertThat(store.receive("c", 1)).isEmpty();
         assertThat(store.letters())
-                .containsExactly(new QueueStore.Letter(
+                .containsExactly(new QueueEngineFixture.Letter(
                         1, DeathReason.MAX_DELIVERIES, 1, "third", List.of("nacked@1", "lease_expired@2", "nacked@3")));
-        assertThat(Message.lastDiedMillis(store.queue().find(1))).isEqualTo(store.now);
+        assertThat(QueueMessageBlock.lastDiedMillis(store.queue().find(1))).isEqualTo(store.now);
         assertThat(store.ack(new Receipt(1, 3))).isEqualTo(ErrorCode.LEASE_LOST);
     }
 
@@ -280,12 +280,12 @@ final class QueueSemanticsTest {
         for (int i = 1; i <= 11; i++) {
             store.nack(store.receiveOne("c").receipt(), 0, i == 3 ? "x".repeat(2_000) : i < 9 ? "e" + i : "");
         }
-        QueueStore.Letter letter = QueueStore.letter(store.queue().find(1));
+        QueueEngineFixture.Letter letter = QueueEngineFixture.letter(store.queue().find(1));
         assertThat(letter.error()).isEqualTo("e8");
         assertThat(letter.history()).hasSize(8).startsWith("nacked@4").endsWith("nacked@11");
         assertThat(store.receiveOne("c").payload()).isEqualTo("m");
         List<String> headers = new ArrayList<>();
-        Message.headers(
+        QueueMessageBlock.headers(
                 store.queue().find(1), (_, nameLength, _, valueLength) -> headers.add(nameLength + ":" + valueLength));
         assertThat(headers).containsExactly("1:1");
     }
@@ -295,7 +295,7 @@ final class QueueSemanticsTest {
         store.publish("m");
         assertThat(store.reject(store.receiveOne("c").receipt(), "bad")).isNull();
         assertThat(store.letters())
-                .containsExactly(new QueueStore.Letter(1, DeathReason.REJECTED, 1, "bad", List.of("rejected@1")));
+                .containsExactly(new QueueEngineFixture.Letter(1, DeathReason.REJECTED, 1, "bad", List.of("rejected@1")));
         assertThat(store.queue().depth()).isZero();
     }
 
@@ -324,7 +324,7 @@ final class QueueSemanticsTest {
         store.now += 1_000;
         assertThat(store.receiveIds("c", 5)).containsExactly(2L);
         assertThat(store.letters())
-                .extracting(QueueStore.Letter::id, QueueStore.Letter::reason)
+                .extracting(QueueEngineFixture.Letter::id, QueueEngineFixture.Letter::reason)
                 .containsExactly(tuple(1L, DeathReason.EXPIRED), tuple(3L, DeathReason.EXPIRED));
         store.now += 5_000;
         assertThat(store.ack(new Receipt(2, 1)))
@@ -340,11 +340,11 @@ final class QueueSemanticsTest {
         }
         store.now += 1_000;
         store.publish("fresh");
-        List<QueueStore.Received> received = new ArrayList<>();
+        List<QueueEngineFixture.Received> received = new ArrayList<>();
         while (received.isEmpty()) {
             received.addAll(store.receive("c", 10));
         }
-        assertThat(received).extracting(QueueStore.Received::payload).containsExactly("fresh");
+        assertThat(received).extracting(QueueEngineFixture.Received::payload).containsExactly("fresh");
     }
 
     @Test
@@ -353,14 +353,14 @@ final class QueueSemanticsTest {
         store.publish("a");
         store.publish("b");
         long sequence = store.shard.sequence();
-        var two = List.of(QueueStore.message("c"), QueueStore.message("d"));
-        assertThat(store.apply(new QueueOperation.Publish(QueueStore.name(), two))
+        var two = List.of(QueueEngineFixture.message("c"), QueueEngineFixture.message("d"));
+        assertThat(store.apply(new QueueOperation.Publish(QueueEngineFixture.name(), two))
                         .rejection())
                 .isEqualTo(ErrorCode.QUEUE_FULL);
         assertThat(store.shard.sequence()).isEqualTo(sequence);
         assertThat(store.publish("c")).isEqualTo(3);
         assertThat(store.receiveIds("c", 1)).containsExactly(1L);
-        assertThat(store.apply(new QueueOperation.Publish(QueueStore.name(), List.of(QueueStore.message("d"))))
+        assertThat(store.apply(new QueueOperation.Publish(QueueEngineFixture.name(), List.of(QueueEngineFixture.message("d"))))
                         .rejection())
                 .as("leased messages count")
                 .isEqualTo(ErrorCode.QUEUE_FULL);
@@ -370,13 +370,13 @@ final class QueueSemanticsTest {
     void aQueueIsBoundedByBytesToo() {
         store.configure(QueueSetting.MAX_BYTES, 1_000);
         assertThat(store.apply(new QueueOperation.Publish(
-                                QueueStore.name(), List.of(QueueStore.message("x".repeat(1_000)))))
+                                QueueEngineFixture.name(), List.of(QueueEngineFixture.message("x".repeat(1_000)))))
                         .rejection())
                 .as("it would not even fit into an empty queue")
                 .isEqualTo(ErrorCode.MESSAGE_TOO_LARGE);
         store.publish("x".repeat(500));
         assertThat(store.apply(new QueueOperation.Publish(
-                                QueueStore.name(), List.of(QueueStore.message("x".repeat(500)))))
+                                QueueEngineFixture.name(), List.of(QueueEngineFixture.message("x".repeat(500)))))
                         .rejection())
                 .isEqualTo(ErrorCode.QUEUE_FULL);
         assertThat(store.queue().bytes()).isBetween(500L, 600L);
@@ -386,7 +386,7 @@ final class QueueSemanticsTest {
     void aQueueThatIsCreatedAgainContinuesItsIds() {
         store.publish("former");
         Receipt former = store.receiveOne("a").receipt();
-        store.apply(new QueueOperation.Delete(QueueStore.name()));
+        store.apply(new QueueOperation.Delete(QueueEngineFixture.name()));
         store.configure(Map.of());
         assertThat(store.publish("new")).isEqualTo(2);
         store.receiveOne("b");
@@ -412,7 +412,7 @@ final class QueueSemanticsTest {
     void duplicatesWithinABatchAreDetected() {
         var same = new MessageBuilder("a").dedup("d").build();
         var result = store.apply(
-                new QueueOperation.Publish(QueueStore.name(), List.of(same, QueueStore.message("b"), same)));
+                new QueueOperation.Publish(QueueEngineFixture.name(), List.of(same, QueueEngineFixture.message("b"), same)));
         assertThat(new long[] {result.itemNumber(0), result.itemNumber(1), result.itemNumber(2)})
                 .containsExactly(1, 2, -1);
     }
@@ -443,7 +443,7 @@ final class QueueSemanticsTest {
         store.nack(store.receiveOne("c").receipt(), QueueCodec.BEHIND, "");
         store.nack(store.receiveOne("c").receipt(), QueueCodec.BEHIND, "");
         assertThat(store.publish("later")).isEqualTo(5);
-        assertThat(Message.id(store.queue().backlog.ready().oldest())).isEqualTo(1);
+        assertThat(QueueMessageBlock.id(store.queue().backlog.ready().oldest())).isEqualTo(1);
         assertThat(store.receiveIds("c", 9)).containsExactly(3L, 1L, 2L, 5L, 4L);
         store.nack(new Receipt(1, 2), 0, "");
         store.publish("m");
@@ -486,12 +486,12 @@ final class QueueSemanticsTest {
         assertThat(store.receive("c", 5)).as("2 is in flight").isEmpty();
         store.nack(new Receipt(2, 1), 0, "");
         assertThat(store.receive("c", 5))
-                .extracting(QueueStore.Received::id, QueueStore.Received::delivery, QueueStore.Received::count)
+                .extracting(QueueEngineFixture.Received::id, QueueEngineFixture.Received::delivery, QueueEngineFixture.Received::count)
                 .containsExactly(tuple(1L, 3, 1));
     }
 
     private void redrive(long id) {
-        assertThat(store.apply(new QueueOperation.Redrive(QueueStore.name(), List.of(id)))
+        assertThat(store.apply(new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(id)))
                         .itemError(0))
                 .isNull();
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 final class EventIdTest {
     private static final String MAX = "18446744073709551615";
 
-    private final RoomStore store = new RoomStore();
+    private final RoomEngineFixture store = new RoomEngineFixture();
 
     @AfterEach
     void close() {
@@ -54,14 +54,14 @@ final class EventIdTest {
         assertThat(addByClock(7_000)).isEqualTo("7000-0");
         assertThat(addByClock(6_000)).isEqualTo("7000-1");
         assertThat(add("*")).isEqualTo("7000-2");
-        assertThat(Event.time(store.room("r").lastEvent())).isEqualTo(5_000);
+        assertThat(StoredStreamEvent.time(store.room("r").lastEvent())).isEqualTo(5_000);
     }
 
     private String addByClock(long millis) {
-        NewEvent event = new NewEvent(new EventId(EventId.Kind.CLOCK, millis, 0), RoomStore.fields("f", "v"));
+        NewEvent event = new NewEvent(new EventId(EventId.Kind.CLOCK, millis, 0), RoomEngineFixture.fields("f", "v"));
         var _ = store.append("r", true, Trim.NONE, event);
         long last = store.room("r").lastEvent();
-        return Event.idMillis(last) + "-" + Event.idNumber(last);
+        return StoredStreamEvent.idMillis(last) + "-" + StoredStreamEvent.idNumber(last);
     }
 
     @Test
@@ -138,7 +138,7 @@ final class EventIdTest {
     }
 
     private static NewEvent event(String id) {
-        return new NewEvent(RoomStore.id(id), RoomStore.fields("f", "v"));
+        return new NewEvent(RoomEngineFixture.id(id), RoomEngineFixture.fields("f", "v"));
     }
 
     @Test
@@ -148,7 +148,7 @@ final class EventIdTest {
         assertThat(setId("9-0", 0, "0-0")).isEqualTo("ENTRIES_ADDED_TOO_SMALL");
         assertThat(setId("9-0", -1, "9-1")).isEqualTo("LAST_ID_BELOW_DELETED");
         assertThat(setId("9-0", 100, "8-0")).isEqualTo("OK");
-        Room room = store.room("r");
+        StreamRoom room = store.room("r");
         assertThat(room.lastIdMillis()).isEqualTo(9);
         assertThat(room.entriesAdded()).isEqualTo(100);
         assertThat(room.removedIdMillis()).isEqualTo(8);
@@ -165,7 +165,7 @@ final class EventIdTest {
     void anIdOfATrimmedEventIsNotGivenAgain() {
         add("100-0");
         add("200-0");
-        store.apply(new TrimRoom(RoomStore.name("r"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
+        store.apply(new TrimRoom(RoomEngineFixture.name("r"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
         assertThat(setId("50-0", -1, "0-0")).isEqualTo("LAST_ID_TOO_SMALL");
         assertThat(add("100-0")).isEqualTo("EVENT_ID_TOO_SMALL");
         assertThat(setId("300-0", -1, "0-0")).isEqualTo("OK");
@@ -174,9 +174,9 @@ final class EventIdTest {
     @Test
     void aLogOfAnEarlierVersionMayLowerTheIdOfATrimmedRoom() {
         add("100-0");
-        store.apply(new TrimRoom(RoomStore.name("r"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
+        store.apply(new TrimRoom(RoomEngineFixture.name("r"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
         OperationWriter writer = new OperationWriter();
-        writer.begin(OperationType.ROOM_SET_ID, RoomStore.name("r"))
+        writer.begin(OperationType.ROOM_SET_ID, RoomEngineFixture.name("r"))
                 .putLong(50)
                 .putLong(0)
                 .putLong(-1)
@@ -192,10 +192,10 @@ final class EventIdTest {
     }
 
     private String setId(String id, long entriesAdded, String removed) {
-        var last = RoomStore.id(id);
-        var greatest = RoomStore.id(removed);
+        var last = RoomEngineFixture.id(id);
+        var greatest = RoomEngineFixture.id(removed);
         var done = store.apply(new SetId(
-                RoomStore.name("r"), last.millis(), last.number(), entriesAdded, greatest.millis(), greatest.number()));
+                RoomEngineFixture.name("r"), last.millis(), last.number(), entriesAdded, greatest.millis(), greatest.number()));
         return done.rejection() == null ? "OK" : done.rejection().name();
     }
 }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.GroupOperation;
-import io.synap.protocol.operation.GroupOperation.Config;
-import io.synap.protocol.operation.GroupOperation.Target;
+import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.operation.SharedGroupOperation.Target;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** XCLAIM and XAUTOCLAIM as in Redis 7. */
 final class GroupClaimTest {
-    private final GroupStore store = new GroupStore();
+    private final SharedGroupFixture store = new SharedGroupFixture();
 
     @AfterEach
     void everythingIsTheSameOnCopies() throws IOException {
@@ -38,9 +38,9 @@ final class GroupClaimTest {
             long... millis) {
         List<Target.Id> ids =
                 LongStream.of(millis).mapToObj(each -> new Target.Id(each, 0)).toList();
-        store.apply(new GroupOperation.Claim(
-                GroupStore.ROOM,
-                GroupStore.GROUP,
+        store.apply(new SharedGroupOperation.Claim(
+                SharedGroupFixture.ROOM,
+                SharedGroupFixture.GROUP,
                 Bytes.utf8(consumer),
                 idle,
                 deliveredAt,
@@ -55,9 +55,9 @@ final class GroupClaimTest {
     }
 
     private String autoClaim(String consumer, long idle, long start, int count, boolean justIds) {
-        store.apply(new GroupOperation.AutoClaim(
-                GroupStore.ROOM,
-                GroupStore.GROUP,
+        store.apply(new SharedGroupOperation.AutoClaim(
+                SharedGroupFixture.ROOM,
+                SharedGroupFixture.GROUP,
                 Bytes.utf8(consumer),
                 idle,
                 start,
@@ -71,7 +71,7 @@ final class GroupClaimTest {
 
     private void twoHaveTwoEach() {
         store.appendMany(6);
-        store.create(GroupStore.PLAIN);
+        store.create(SharedGroupFixture.PLAIN);
         store.read("a", 2);
         store.now += 1_000;
         store.read("b", 2);
@@ -112,13 +112,13 @@ final class GroupClaimTest {
     @Test
     void aForcedClaimThatIsRefusedLeavesTheDeadLetter() {
         store.appendMany(1);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         store.read("a", 1);
-        store.nack(store.out.getFirst(), new GroupOperation.Retry.Never(), "no");
+        store.nack(store.out.getFirst(), new SharedGroupOperation.Retry.Never(), "no");
         assertThat(store.group().deadCount()).isEqualTo(1);
         List<Target.Id> ids = List.of(new Target.Id(1, 0));
-        store.apply(new GroupOperation.Claim(
-                GroupStore.ROOM, GroupStore.GROUP, Bytes.utf8("b"), 0, -1, -1, true, false, 0, 0, 1, ids));
+        store.apply(new SharedGroupOperation.Claim(
+                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Bytes.utf8("b"), 0, -1, -1, true, false, 0, 0, 1, ids));
         assertThat(store.outcome.rejection()).isEqualTo(ErrorCode.LIMIT_REACHED);
         assertThat(store.outcome.applied()).isFalse();
         assertThat(store.group().deadCount()).isEqualTo(1);
@@ -128,12 +128,12 @@ final class GroupClaimTest {
     @Test
     void aClaimThatChangedTheStateIsNotRefused() {
         store.appendMany(2);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         store.read("a", 2);
         store.removeEvent(1);
-        GroupOperation.Claim claim = new GroupOperation.Claim(
-                GroupStore.ROOM,
-                GroupStore.GROUP,
+        SharedGroupOperation.Claim claim = new SharedGroupOperation.Claim(
+                SharedGroupFixture.ROOM,
+                SharedGroupFixture.GROUP,
                 Bytes.utf8("b"),
                 0,
                 -1,
@@ -158,9 +158,9 @@ final class GroupClaimTest {
         twoHaveTwoEach();
         claim("c", 0, store.now - 700, 7, false, false, 0, 1);
         assertThat(store.pending()).startsWith("0 c x7");
-        assertThat(Pending.deliveredAt(store.group().pending(0))).isEqualTo(store.now - 700);
+        assertThat(PendingEntry.deliveredAt(store.group().pending(0))).isEqualTo(store.now - 700);
         claim("c", 0, store.now + 700, 0, false, false, 0, 1);
-        assertThat(Pending.deliveredAt(store.group().pending(0))).isEqualTo(store.now);
+        assertThat(PendingEntry.deliveredAt(store.group().pending(0))).isEqualTo(store.now);
         assertThat(store.pending()).startsWith("0 c x0");
     }
 
@@ -197,7 +197,7 @@ final class GroupClaimTest {
     @Test
     void anAutomaticClaimChecksALimitedNumberOfEvents() {
         store.appendMany(50);
-        store.create(GroupStore.PLAIN);
+        store.create(SharedGroupFixture.PLAIN);
         store.read("a", 50);
         assertThat(autoClaim("b", 1_000, 0, 2, false)).isEqualTo("next 20");
         assertThat(store.outcome.applied()).isFalse();

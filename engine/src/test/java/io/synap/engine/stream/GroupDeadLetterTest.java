@@ -2,17 +2,17 @@ package io.synap.engine.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.retry.ErrorText;
+import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.GroupOperation;
-import io.synap.protocol.operation.GroupOperation.Config;
-import io.synap.protocol.operation.GroupOperation.RedriveAction;
-import io.synap.protocol.operation.GroupOperation.Retry;
-import io.synap.protocol.operation.GroupOperation.Selection;
+import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.operation.SharedGroupOperation.RedriveAction;
+import io.synap.protocol.operation.SharedGroupOperation.Retry;
+import io.synap.protocol.operation.SharedGroupOperation.Selection;
 import io.synap.protocol.operation.StreamOperation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +28,7 @@ final class GroupDeadLetterTest {
     private static final Retry AT_ONCE = new Retry.AtOnce();
     private static final Selection.Matching ALL = new Selection.Matching(0, Bytes.EMPTY, 0, 0);
 
-    private final GroupStore store = new GroupStore();
+    private final SharedGroupFixture store = new SharedGroupFixture();
 
     @AfterEach
     void everythingIsTheSameOnCopies() throws IOException {
@@ -40,13 +40,13 @@ final class GroupDeadLetterTest {
     private void reject(int count, String error) {
         store.read("a", count);
         assertThat(store.out).hasSize(count);
-        for (GroupStore.Out each : List.copyOf(store.out)) {
+        for (SharedGroupFixture.Out each : List.copyOf(store.out)) {
             store.nack(each, NEVER, error);
         }
     }
 
     private void redrive(Selection selection, long itemsMax, int perSecond) {
-        store.apply(new GroupOperation.Redrive(GroupStore.ROOM, GroupStore.GROUP, selection, itemsMax, perSecond));
+        store.apply(new SharedGroupOperation.Redrive(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, selection, itemsMax, perSecond));
     }
 
     private RedriveJob job() {
@@ -58,19 +58,19 @@ final class GroupDeadLetterTest {
         store.appendMany(10);
         store.create(new Config(1_000, 3, 0, 0, true, 100, 1_000));
         store.read("a", 10);
-        List<GroupStore.Out> all = List.copyOf(store.out);
+        List<SharedGroupFixture.Out> all = List.copyOf(store.out);
         store.nack(all.get(3), NEVER, "first");
         store.nack(all.get(7), NEVER, "second");
         store.apply(new StreamOperation.Configure(
-                GroupStore.ROOM, StreamOperation.Mode.UPDATE, new StreamOperation.Settings(1L, null, null, null)));
+                SharedGroupFixture.ROOM, StreamOperation.Mode.UPDATE, new StreamOperation.Settings(1L, null, null, null)));
         all.forEach(store::ack);
         assertThat(store.room().length()).isEqualTo(1);
         assertThat(store.room().event(3)).isZero();
         redrive(new Selection.Offsets(List.of(3L, 7L)), 0, 0);
         assertThat(store.outcome.number()).isEqualTo(2);
         assertThat(store.read("b", 10)).isEqualTo("3, 7");
-        List<GroupStore.Out> redriven = List.copyOf(store.out);
-        assertThat(redriven).allMatch(GroupStore.Out::event);
+        List<SharedGroupFixture.Out> redriven = List.copyOf(store.out);
+        assertThat(redriven).allMatch(SharedGroupFixture.Out::event);
         store.appendMany(1);
         assertThat(store.room().length())
                 .as("a redriven event does not block the room's retention")
@@ -94,7 +94,7 @@ final class GroupDeadLetterTest {
         store.create(new Config(0, 3, 0, 0, true, count, count));
         reject(count, "no");
         store.apply(new StreamOperation.Configure(
-                GroupStore.ROOM, StreamOperation.Mode.UPDATE, new StreamOperation.Settings(1L, null, null, null)));
+                SharedGroupFixture.ROOM, StreamOperation.Mode.UPDATE, new StreamOperation.Settings(1L, null, null, null)));
         store.appendMany(1);
         assertThat(store.room().length()).isEqualTo(1);
         redrive(ALL, 0, 0);
@@ -107,7 +107,7 @@ final class GroupDeadLetterTest {
     @Test
     void afterItsLastDeliveryAnEventIsADeadLetterWithItsHistory() {
         store.appendMany(1);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         long first = store.now;
         store.read("a", 1);
         store.nack(store.out.getFirst(), AT_ONCE, "no disk");
@@ -118,17 +118,17 @@ final class GroupDeadLetterTest {
         assertThat(store.pending()).isEmpty();
         assertThat(store.dead()).isEqualTo("0 max_deliveries");
         long dead = store.group().dead(0);
-        assertThat(Pending.deliveries(dead)).isEqualTo(3);
-        assertThat(Pending.firstDeliveredAt(dead)).isEqualTo(first);
-        assertThat(Pending.diedAt(dead)).isEqualTo(store.now);
+        assertThat(PendingEntry.deliveries(dead)).isEqualTo(3);
+        assertThat(PendingEntry.firstDeliveredAt(dead)).isEqualTo(first);
+        assertThat(PendingEntry.diedAt(dead)).isEqualTo(store.now);
         assertThat(store.group().event(dead)).isNotZero();
-        long failures = Group.failures(dead);
+        long failures = SharedConsumerGroup.failures(dead);
         assertThat(errorOf(failures)).isEqualTo("still none");
-        assertThat(Failures.attempts(failures)).isEqualTo(3);
-        assertThat(Failures.cause(failures, 0)).isEqualTo(Failures.NACKED);
-        assertThat(Failures.cause(failures, 1)).isEqualTo(Failures.LEASE_EXPIRED);
-        assertThat(Failures.endedAt(failures, 0)).isEqualTo(first);
-        assertThat(store.group().consumerByNumber(Failures.consumer(failures, 1)))
+        assertThat(DeliveryFailureHistory.attempts(failures)).isEqualTo(3);
+        assertThat(DeliveryFailureHistory.cause(failures, 0)).isEqualTo(DeliveryFailureHistory.NACKED);
+        assertThat(DeliveryFailureHistory.cause(failures, 1)).isEqualTo(DeliveryFailureHistory.LEASE_EXPIRED);
+        assertThat(DeliveryFailureHistory.endedAt(failures, 0)).isEqualTo(first);
+        assertThat(store.group().consumerByNumber(DeliveryFailureHistory.consumer(failures, 1)))
                 .isSameAs(store.consumer("b"));
         assertThat(store.read("a", 1)).isEmpty();
     }
@@ -138,8 +138,8 @@ final class GroupDeadLetterTest {
         store.appendMany(6);
         store.create(new Config(1_000, 3, 0, 0, false, 100, 1_000));
         reject(5, "no");
-        store.apply(new GroupOperation.Configure(
-                GroupStore.ROOM, GroupStore.GROUP, new Config(1_000, 3, 0, 0, false, 1, 1_000)));
+        store.apply(new SharedGroupOperation.Configure(
+                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, new Config(1_000, 3, 0, 0, false, 1, 1_000)));
         assertThat(store.group().deadCount()).isEqualTo(5);
         reject(1, "no");
         assertThat(store.group().deadCount()).isEqualTo(4);
@@ -147,7 +147,7 @@ final class GroupDeadLetterTest {
 
     private static String errorOf(long failures) {
         return new String(
-                Memory.toArray(Failures.error(failures), Failures.errorLength(failures)), StandardCharsets.UTF_8);
+                RawMemory.toArray(DeliveryFailureHistory.error(failures), DeliveryFailureHistory.errorLength(failures)), StandardCharsets.UTF_8);
     }
 
     @Test
@@ -159,11 +159,11 @@ final class GroupDeadLetterTest {
             store.now += 10;
             store.nack(store.out.getFirst(), AT_ONCE, "x".repeat(i == 12 ? 3_000 : i));
         }
-        long failures = Group.failures(store.group().dead(0));
-        assertThat(Failures.attempts(failures)).isEqualTo(8);
-        assertThat(Failures.endedAt(failures, 7)).isEqualTo(store.now);
-        assertThat(Failures.endedAt(failures, 0)).isEqualTo(store.now - 70);
-        assertThat(Failures.errorLength(failures)).isEqualTo(ErrorText.BYTES_MAX);
+        long failures = SharedConsumerGroup.failures(store.group().dead(0));
+        assertThat(DeliveryFailureHistory.attempts(failures)).isEqualTo(8);
+        assertThat(DeliveryFailureHistory.endedAt(failures, 7)).isEqualTo(store.now);
+        assertThat(DeliveryFailureHistory.endedAt(failures, 0)).isEqualTo(store.now - 70);
+        assertThat(DeliveryFailureHistory.errorLength(failures)).isEqualTo(ErrorTextTruncator.BYTES_MAX);
     }
 
     @Test
@@ -179,7 +179,7 @@ final class GroupDeadLetterTest {
     @Test
     void aGroupThatKeepsNoneCountsThem() {
         store.appendMany(1);
-        store.create(GroupStore.PLAIN);
+        store.create(SharedGroupFixture.PLAIN);
         reject(1, "no");
         assertThat(store.dead()).isEmpty();
         assertThat(store.group().pendingCount()).isZero();
@@ -189,7 +189,7 @@ final class GroupDeadLetterTest {
     @Test
     void anEventRemovedBeforeItIsProcessedIsAnExpiredDeadLetter() {
         store.appendMany(3);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         store.read("a", 2);
         store.trimTo(1);
         store.pass(1_000);
@@ -203,7 +203,7 @@ final class GroupDeadLetterTest {
     @Test
     void removedEventsAreSkippedByReaders() {
         store.appendMany(3);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         store.read("a", 2);
         store.pass(1_000);
         store.removeEvent(1);
@@ -214,9 +214,9 @@ final class GroupDeadLetterTest {
     @Test
     void aRedrivenEventStartsAgainAndItsOldReceiptsStayInvalid() {
         store.appendMany(2);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         store.read("a", 1);
-        GroupStore.Out old = store.out.getFirst();
+        SharedGroupFixture.Out old = store.out.getFirst();
         store.nack(old, NEVER, "no");
         redrive(new Selection.Offsets(List.of(0L, 7L)), 0, 0);
         assertThat(store.outcome.number()).isEqualTo(1);
@@ -270,7 +270,7 @@ final class GroupDeadLetterTest {
         assertThat(store.group().availableCount())
                 .as("a job does not catch up after a pause")
                 .isBetween(40L, 42L);
-        store.apply(new GroupOperation.ControlRedrive(GroupStore.ROOM, GroupStore.GROUP, RedriveAction.CANCEL));
+        store.apply(new SharedGroupOperation.ControlRedrive(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, RedriveAction.CANCEL));
         assertThat(store.shard.nextDeadline()).isEqualTo(Long.MAX_VALUE);
         assertThat(job().isActive()).isFalse();
     }
@@ -285,7 +285,7 @@ final class GroupDeadLetterTest {
         while (!job().isPaused() && died < 60) {
             store.pass(100);
             store.read("a", 1);
-            for (GroupStore.Out each : List.copyOf(store.out)) {
+            for (SharedGroupFixture.Out each : List.copyOf(store.out)) {
                 store.nack(each, NEVER, "still");
                 died++;
             }
@@ -295,7 +295,7 @@ final class GroupDeadLetterTest {
         long redriven = job().redriven();
         store.pass(60_000);
         assertThat(job().redriven()).isEqualTo(redriven);
-        store.apply(new GroupOperation.ControlRedrive(GroupStore.ROOM, GroupStore.GROUP, RedriveAction.RESUME));
+        store.apply(new SharedGroupOperation.ControlRedrive(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, RedriveAction.RESUME));
         while (job().isActive()) {
             store.pass(1_000);
             while (!store.read("a", 9).isEmpty()) {
@@ -312,7 +312,7 @@ final class GroupDeadLetterTest {
     @Test
     void deadLettersArePurgedByOffsetOrAsTheyMatchInSlices() {
         store.appendMany(10);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         reject(10, "no");
         purge(new Selection.Offsets(List.of(3L, 3L)), 0);
         assertThat(store.outcome.number()).isEqualTo(1);
@@ -327,6 +327,6 @@ final class GroupDeadLetterTest {
     }
 
     private void purge(Selection selection, long from) {
-        store.apply(new GroupOperation.Purge(GroupStore.ROOM, GroupStore.GROUP, selection, from, 4));
+        store.apply(new SharedGroupOperation.Purge(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, selection, from, 4));
     }
 }

@@ -2,12 +2,12 @@ package io.synap.engine.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.family.Family;
+import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.GroupOperation;
-import io.synap.protocol.operation.GroupOperation.Config;
-import io.synap.protocol.operation.GroupOperation.Retry;
+import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.operation.SharedGroupOperation.Retry;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.SystemOperation;
 import java.io.IOException;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 final class GroupLeaseTest {
     private static final Retry AT_ONCE = new Retry.AtOnce();
 
-    private final GroupStore store = new GroupStore();
+    private final SharedGroupFixture store = new SharedGroupFixture();
 
     @AfterEach
     void everythingIsTheSameOnCopies() throws IOException {
@@ -31,15 +31,15 @@ final class GroupLeaseTest {
     @Test
     void expiredLeaseIsRedeliveredToAnotherConsumerAndTheLateAckIsRefused() {
         store.appendMany(2);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         assertThat(store.read("a", 1)).isEqualTo("0");
-        GroupStore.Out late = store.out.getFirst();
+        SharedGroupFixture.Out late = store.out.getFirst();
         assertThat(late.deadline()).isEqualTo(store.now + 1_000);
         assertThat(store.pass(999)).isZero();
         assertThat(store.pass(1)).isEqualTo(1);
         assertThat(store.pending()).isEqualTo("0 nobody x1");
         assertThat(store.read("b", 9)).as("returned events come first").isEqualTo("0x2, 1");
-        GroupStore.Out current = store.out.getFirst();
+        SharedGroupFixture.Out current = store.out.getFirst();
         assertThat(store.ack(late).itemError(0)).isEqualTo(ErrorCode.LEASE_LOST);
         assertThat(store.outcome.applied()).isFalse();
         assertThat(store.ack(current).itemError(0)).isNull();
@@ -53,7 +53,7 @@ final class GroupLeaseTest {
     @Test
     void anIdAcksTheCurrentDeliveryAndMessagesThatAreNotLeased() {
         store.appendMany(2);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         store.read("a", 2);
         store.pass(1_000);
         store.read("b", 1);
@@ -72,7 +72,7 @@ final class GroupLeaseTest {
         }
         List<Long> seen = new ArrayList<>();
         while (!store.read("survivor", 7).isEmpty()) {
-            for (GroupStore.Out each : List.copyOf(store.out)) {
+            for (SharedGroupFixture.Out each : List.copyOf(store.out)) {
                 seen.add(each.offset());
                 store.ack(each);
             }
@@ -84,9 +84,9 @@ final class GroupLeaseTest {
     @Test
     void nackWithoutADelayRedeliversAtOnceInItsPlace() {
         store.appendMany(3);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         store.read("a", 3);
-        GroupStore.Out second = store.out.get(1);
+        SharedGroupFixture.Out second = store.out.get(1);
         store.nack(second, AT_ONCE, "busy");
         assertThat(store.read("b", 9)).isEqualTo("1x2");
         assertThat(store.nack(second, AT_ONCE, "late").itemError(0)).isEqualTo(ErrorCode.LEASE_LOST);
@@ -95,7 +95,7 @@ final class GroupLeaseTest {
     @Test
     void nackWithADelayWaits() {
         store.appendMany(2);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         store.read("a", 1);
         store.nack(store.out.getFirst(), new Retry.After(5_000), "");
         assertThat(store.pending()).isEqualTo("0 later x1");
@@ -130,7 +130,7 @@ final class GroupLeaseTest {
             store.read("a", 1);
             assertThat(store.out).hasSize(1);
             store.pass(1_000);
-            long wait = Pending.deadline(store.group().pending(0)) - store.now;
+            long wait = PendingEntry.deadline(store.group().pending(0)) - store.now;
             assertThat(wait).isBetween(whole / 2, whole);
             store.pass(wait);
         }
@@ -142,9 +142,9 @@ final class GroupLeaseTest {
     @Test
     void extendMovesTheEndOfTheLease() {
         store.appendMany(1);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         store.read("a", 1);
-        GroupStore.Out delivery = store.out.getFirst();
+        SharedGroupFixture.Out delivery = store.out.getFirst();
         store.pass(900);
         store.extend(delivery, 0);
         assertThat(store.outcome.itemNumber(0)).isEqualTo(store.now + 1_000);
@@ -160,9 +160,9 @@ final class GroupLeaseTest {
     @Test
     void aReadMaySetItsLease() {
         store.appendMany(1);
-        store.create(GroupStore.PLAIN);
-        store.apply(new GroupOperation.Read(
-                GroupStore.ROOM, GroupStore.GROUP, Bytes.utf8("a"), 1, Long.MAX_VALUE, false, 50, 10));
+        store.create(SharedGroupFixture.PLAIN);
+        store.apply(new SharedGroupOperation.Read(
+                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Bytes.utf8("a"), 1, Long.MAX_VALUE, false, 50, 10));
         store.pass(50);
         assertThat(store.read("b", 1)).isEqualTo("0x2");
         assertThat(store.shard.nextDeadline()).isEqualTo(Long.MAX_VALUE);
@@ -171,7 +171,7 @@ final class GroupLeaseTest {
     @Test
     void dueEventsAreProcessedInOrderWithALimit() {
         store.appendMany(25);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         store.read("a", 25);
         store.now += 1_000;
         store.apply(new SystemOperation.Advance(10));
@@ -185,23 +185,23 @@ final class GroupLeaseTest {
         List<String> ready = new ArrayList<>();
         store.engine.onReady((shard, kind, name) -> ready.add(kind + " " + Bytes.of(name)));
         store.appendMany(1);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         store.read("a", 1);
         ready.clear();
         store.pass(1_000);
-        assertThat(ready).containsExactly(Family.Kind.ROOM + " room");
+        assertThat(ready).containsExactly(DataTypeStore.Kind.ROOM + " room");
     }
 
     @Test
     void waitingConsumersAreNotifiedWhenTheGroupOrRoomIsRemoved() {
         store.appendMany(1);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         List<String> ready = new ArrayList<>();
         store.engine.onReady((shard, kind, name) -> ready.add(kind + " " + Bytes.of(name)));
-        store.apply(new GroupOperation.Delete(GroupStore.ROOM, GroupStore.GROUP));
-        assertThat(ready).containsExactly(Family.Kind.ROOM + " room");
-        store.apply(new StreamOperation.Delete(GroupStore.ROOM));
-        assertThat(ready).containsExactly(Family.Kind.ROOM + " room", Family.Kind.ROOM + " room");
+        store.apply(new SharedGroupOperation.Delete(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP));
+        assertThat(ready).containsExactly(DataTypeStore.Kind.ROOM + " room");
+        store.apply(new StreamOperation.Delete(SharedGroupFixture.ROOM));
+        assertThat(ready).containsExactly(DataTypeStore.Kind.ROOM + " room", DataTypeStore.Kind.ROOM + " room");
     }
 
     @Test
@@ -211,8 +211,8 @@ final class GroupLeaseTest {
         store.read("a", 1);
         List<String> ready = new ArrayList<>();
         store.engine.onReady((shard, kind, name) -> ready.add(kind + " " + Bytes.of(name)));
-        store.apply(new GroupOperation.Configure(GroupStore.ROOM, GroupStore.GROUP, Config.plain(2)));
-        assertThat(ready).containsExactly(Family.Kind.ROOM + " room");
+        store.apply(new SharedGroupOperation.Configure(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Config.plain(2)));
+        assertThat(ready).containsExactly(DataTypeStore.Kind.ROOM + " room");
     }
 
     @Test
@@ -228,13 +228,13 @@ final class GroupLeaseTest {
         assertThat(store.room().firstOffset()).isEqualTo(1);
         store.ack(2);
         assertThat(store.room().firstOffset()).isEqualTo(3);
-        store.apply(new GroupOperation.Delete(GroupStore.ROOM, GroupStore.GROUP));
+        store.apply(new SharedGroupOperation.Delete(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP));
         assertThat(store.room().firstOffset()).isEqualTo(4);
     }
 
     private void keep(long eventsMax) {
         store.apply(new StreamOperation.Configure(
-                GroupStore.ROOM,
+                SharedGroupFixture.ROOM,
                 StreamOperation.Mode.UPDATE,
                 new StreamOperation.Settings(eventsMax, null, null, null)));
     }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.GroupOperation;
-import io.synap.protocol.operation.GroupOperation.Start;
-import io.synap.protocol.operation.GroupOperation.Target;
+import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.SharedGroupOperation.Start;
+import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.protocol.operation.StreamOperation;
 import java.io.IOException;
 import java.util.List;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** The group functions of Redis 7, command by command. */
 final class GroupSemanticsTest {
-    private final GroupStore store = new GroupStore();
+    private final SharedGroupFixture store = new SharedGroupFixture();
 
     @AfterEach
     void everythingIsTheSameOnCopies() throws IOException {
@@ -26,7 +26,7 @@ final class GroupSemanticsTest {
     @Test
     void eachEventGoesToOneConsumer() {
         store.appendMany(5);
-        store.create(GroupStore.PLAIN);
+        store.create(SharedGroupFixture.PLAIN);
         assertThat(store.read("a", 2)).isEqualTo("0, 1");
         assertThat(store.read("b", 2)).isEqualTo("2, 3");
         assertThat(store.read("a", 2)).isEqualTo("4");
@@ -40,11 +40,11 @@ final class GroupSemanticsTest {
     @Test
     void ackReturnsForEachEventWhetherItWasPending() {
         store.appendMany(2);
-        store.create(GroupStore.PLAIN);
+        store.create(SharedGroupFixture.PLAIN);
         store.read("a", 2);
-        store.apply(new GroupOperation.Ack(
-                GroupStore.ROOM,
-                GroupStore.GROUP,
+        store.apply(new SharedGroupOperation.Ack(
+                SharedGroupFixture.ROOM,
+                SharedGroupFixture.GROUP,
                 List.of(new Target.Id(1, 0), new Target.Id(1, 0), new Target.Delivery(1, 0))));
         assertThat(store.outcome.itemError(0)).isNull();
         assertThat(store.outcome.itemError(1)).isEqualTo(ErrorCode.EVENT_NOT_FOUND);
@@ -57,7 +57,7 @@ final class GroupSemanticsTest {
     @Test
     void groupsStartAtTheRequestedPosition() {
         store.append(10, 20, 30);
-        store.create(GroupStore.PLAIN, new Start.AfterId(15, 3));
+        store.create(SharedGroupFixture.PLAIN, new Start.AfterId(15, 3));
         assertThat(store.read("a", 9)).isEqualTo("1, 2");
         place(new Start.AfterId(20, 0));
         assertThat(store.read("b", 9)).isEqualTo("2");
@@ -73,13 +73,13 @@ final class GroupSemanticsTest {
     }
 
     private void place(Start start) {
-        store.apply(new GroupOperation.SetPosition(GroupStore.ROOM, GroupStore.GROUP, start, -1));
+        store.apply(new SharedGroupOperation.SetPosition(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, start, -1));
     }
 
     @Test
     void aGroupCanStartAfterAFutureId() {
         store.append(10);
-        store.create(GroupStore.PLAIN, new Start.AfterId(30, 0));
+        store.create(SharedGroupFixture.PLAIN, new Start.AfterId(30, 0));
         store.append(20, 30, 40);
         assertThat(store.read("a", 9)).isEqualTo("3");
     }
@@ -87,7 +87,7 @@ final class GroupSemanticsTest {
     @Test
     void eventsReadAgainAfterAResetHaveOneOwner() {
         store.appendMany(2);
-        store.create(GroupStore.PLAIN);
+        store.create(SharedGroupFixture.PLAIN);
         store.read("a", 2);
         place(new Start.First());
         assertThat(store.read("b", 1)).isEqualTo("0");
@@ -97,17 +97,17 @@ final class GroupSemanticsTest {
 
     @Test
     void creatingMakesTheRoomOnlyIfAsked() {
-        var create = new GroupOperation.Create(
-                GroupStore.ROOM, GroupStore.GROUP, GroupStore.PLAIN, new Start.First(), -1, false, 1);
+        var create = new SharedGroupOperation.Create(
+                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, SharedGroupFixture.PLAIN, new Start.First(), -1, false, 1);
         store.apply(create);
         assertThat(store.outcome.rejection()).isEqualTo(ErrorCode.ROOM_NOT_FOUND);
-        store.create(GroupStore.PLAIN);
+        store.create(SharedGroupFixture.PLAIN);
         assertThat(store.room().length()).isZero();
         assertThat(store.group().lag()).isZero();
         store.apply(create);
         assertThat(store.outcome.rejection()).isEqualTo(ErrorCode.GROUP_EXISTS);
-        store.apply(new GroupOperation.Create(
-                GroupStore.ROOM, Bytes.utf8("h"), GroupStore.PLAIN, new Start.First(), -1, false, 1));
+        store.apply(new SharedGroupOperation.Create(
+                SharedGroupFixture.ROOM, Bytes.utf8("h"), SharedGroupFixture.PLAIN, new Start.First(), -1, false, 1));
         assertThat(store.outcome.rejection()).isEqualTo(ErrorCode.LIMIT_REACHED);
     }
 
@@ -125,14 +125,14 @@ final class GroupSemanticsTest {
     @Test
     void consumersAreMadeByReadingAndBounded() {
         store.append(1);
-        store.create(GroupStore.PLAIN);
+        store.create(SharedGroupFixture.PLAIN);
         for (int i = 0; i < 10; i++) {
             store.read("c" + i, 1);
         }
         assertThat(store.group().consumerCount()).isEqualTo(10);
         store.read("c10", 1);
         assertThat(store.outcome.rejection()).isEqualTo(ErrorCode.LIMIT_REACHED);
-        store.apply(new GroupOperation.CreateConsumer(GroupStore.ROOM, GroupStore.GROUP, Bytes.utf8("c1"), 10));
+        store.apply(new SharedGroupOperation.CreateConsumer(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Bytes.utf8("c1"), 10));
         assertThat(store.outcome.number()).isZero();
         assertThat(store.outcome.applied()).isFalse();
     }
@@ -140,7 +140,7 @@ final class GroupSemanticsTest {
     @Test
     void aDeletedConsumersEventsAreDoneUnlessReleased() {
         store.appendMany(5);
-        store.create(GroupStore.PLAIN);
+        store.create(SharedGroupFixture.PLAIN);
         store.read("a", 2);
         store.read("b", 3);
         deleteConsumer("a", false, 9);
@@ -158,16 +158,16 @@ final class GroupSemanticsTest {
     }
 
     private void deleteConsumer(String name, boolean releases, int itemsMax) {
-        store.apply(new GroupOperation.DeleteConsumer(
-                GroupStore.ROOM, GroupStore.GROUP, Bytes.utf8(name), releases, itemsMax));
+        store.apply(new SharedGroupOperation.DeleteConsumer(
+                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Bytes.utf8(name), releases, itemsMax));
     }
 
     @Test
     void noAckLeavesNothingPending() {
         store.appendMany(3);
-        store.create(GroupStore.PLAIN);
-        store.apply(new GroupOperation.Read(
-                GroupStore.ROOM, GroupStore.GROUP, Bytes.utf8("a"), 2, Long.MAX_VALUE, true, 0, 10));
+        store.create(SharedGroupFixture.PLAIN);
+        store.apply(new SharedGroupOperation.Read(
+                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Bytes.utf8("a"), 2, Long.MAX_VALUE, true, 0, 10));
         assertThat(store.got()).isEqualTo("0, 1");
         assertThat(store.out.getFirst().deliveryNumber()).isZero();
         assertThat(store.group().pendingCount()).isZero();
@@ -178,7 +178,7 @@ final class GroupSemanticsTest {
     @Test
     void anIdGivesAConsumerItsOwnPendingEventsAgain() {
         store.appendMany(4);
-        store.create(GroupStore.PLAIN);
+        store.create(SharedGroupFixture.PLAIN);
         store.read("a", 2);
         store.read("b", 2);
         assertThat(store.reread("a", 0)).isEqualTo("0x2, 1x2");
@@ -193,7 +193,7 @@ final class GroupSemanticsTest {
     @Test
     void trimmedEventsStayPendingAndCanBeAcked() {
         store.appendMany(2_000);
-        store.create(GroupStore.PLAIN);
+        store.create(SharedGroupFixture.PLAIN);
         store.read("a", 5);
         store.trimTo(3);
         assertThat(store.pending()).startsWith("0 a x1, 1 a x1");
@@ -205,7 +205,7 @@ final class GroupSemanticsTest {
     @Test
     void pendingIsBounded() {
         store.appendMany(3);
-        store.create(GroupOperation.Config.plain(2));
+        store.create(SharedGroupOperation.Config.plain(2));
         assertThat(store.read("a", 9)).isEqualTo("0, 1");
         store.read("b", 9);
         assertThat(store.outcome.rejection()).isEqualTo(ErrorCode.LIMIT_REACHED);
@@ -219,15 +219,15 @@ final class GroupSemanticsTest {
     @Test
     void aReadStopsAtItsSizeLimit() {
         store.appendMany(3);
-        store.create(GroupStore.PLAIN);
-        store.apply(new GroupOperation.Read(GroupStore.ROOM, GroupStore.GROUP, Bytes.utf8("a"), 9, 1, false, 0, 10));
+        store.create(SharedGroupFixture.PLAIN);
+        store.apply(new SharedGroupOperation.Read(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Bytes.utf8("a"), 9, 1, false, 0, 10));
         assertThat(store.got()).isEqualTo("0");
     }
 
     @Test
     void lagIsTheNumberOfUnreadEvents() {
         store.append(1, 2, 3, 4, 5);
-        store.create(GroupStore.PLAIN);
+        store.create(SharedGroupFixture.PLAIN);
         assertThat(store.group().entriesRead()).isEqualTo(-1);
         assertThat(store.group().lag()).isEqualTo(5);
         store.read("a", 2);
@@ -241,7 +241,7 @@ final class GroupSemanticsTest {
         store.read("a", 1);
         assertThat(store.group().entriesRead()).isEqualTo(5);
         assertThat(store.group().lag()).isZero();
-        store.apply(new GroupOperation.SetPosition(GroupStore.ROOM, GroupStore.GROUP, new Start.AfterId(1, 0), 1));
+        store.apply(new SharedGroupOperation.SetPosition(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, new Start.AfterId(1, 0), 1));
         assertThat(store.group().entriesRead()).isEqualTo(1);
         assertThat(store.group().consumerLag()).isEqualTo(4);
         assertThat(store.group().lag()).isEqualTo(3);
@@ -255,7 +255,7 @@ final class GroupSemanticsTest {
     void lagIsExactAnywhereInALargeRoom() {
         store.appendMany(5_000);
         store.removeEvent(store.room().lastIdMillis());
-        store.create(GroupStore.PLAIN);
+        store.create(SharedGroupFixture.PLAIN);
         for (long offset = 0; offset < 4_999; offset += 700) {
             place(new Start.At(offset));
             assertThat(store.group().lag()).isEqualTo(4_999 - offset);
@@ -268,16 +268,16 @@ final class GroupSemanticsTest {
     void deletingAGroupOrItsRoomFreesWhatWasPending() {
         store.appendMany(300);
         long withoutGroup = store.shard.usedBytes();
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         store.read("a", 300);
-        store.apply(new GroupOperation.Delete(GroupStore.ROOM, GroupStore.GROUP));
+        store.apply(new SharedGroupOperation.Delete(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP));
         assertThat(store.shard.usedBytes()).isEqualTo(withoutGroup);
         assertThat(store.shard.nextDeadline()).isEqualTo(Long.MAX_VALUE);
-        store.create(GroupStore.LEASED);
+        store.create(SharedGroupFixture.LEASED);
         store.read("b", 300);
-        store.apply(new StreamOperation.Delete(GroupStore.ROOM));
+        store.apply(new StreamOperation.Delete(SharedGroupFixture.ROOM));
         assertThat(store.shard.usedBytes()).isZero();
-        while (store.shard.tidy()) {
+        while (store.shard.reclaimMemory()) {
             assertThat(store.shard.nextDeadline()).isEqualTo(Long.MAX_VALUE);
         }
         assertThat(store.shard.streams().slabBytes()).isZero();

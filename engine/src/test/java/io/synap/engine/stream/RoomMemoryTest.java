@@ -2,7 +2,7 @@ package io.synap.engine.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.Seed;
+import io.synap.engine.RandomTestSeed;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Trim.By;
 import io.synap.protocol.state.ShardImage;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** The memory that rooms use, and that it is freed. */
 final class RoomMemoryTest {
-    private final RoomStore store = new RoomStore();
+    private final RoomEngineFixture store = new RoomEngineFixture();
 
     @AfterEach
     void close() {
@@ -33,8 +33,8 @@ final class RoomMemoryTest {
 
     @Test
     void everythingComesBackWhenRoomsAreRemoved() {
-        SplittableRandom random = Seed.random("everythingComesBackWhenRoomsAreRemoved");
-        RoomHistory history = new RoomHistory(random, 5, 80);
+        SplittableRandom random = RandomTestSeed.random("everythingComesBackWhenRoomsAreRemoved");
+        RandomRoomOperations history = new RandomRoomOperations(random, 5, 80);
         for (int i = 0; i < 5_000; i++) {
             store.now = history.now;
             store.apply(history.next());
@@ -51,7 +51,7 @@ final class RoomMemoryTest {
 
     @Test
     void trimmedAwayEventsLeaveNothingBehind() {
-        store.configure("r", Mode.CREATE, RoomStore.settings(0, 0, 0, true));
+        store.configure("r", Mode.CREATE, RoomEngineFixture.settings(0, 0, 0, true));
         long empty = store.shard.usedBytes();
         fillCausally("r", 3_000);
         store.add("r", "*", "data", "x".repeat(200_000));
@@ -63,13 +63,13 @@ final class RoomMemoryTest {
 
     @Test
     void compactionSwitchedOffGivesItsIndexBack() {
-        store.configure("r", Mode.CREATE, RoomStore.settings(0, 0, 0, true));
+        store.configure("r", Mode.CREATE, RoomEngineFixture.settings(0, 0, 0, true));
         for (int i = 0; i < 2_000; i++) {
             store.add("r", "*", "key", "k" + i);
         }
         store.tidy();
         long before = physical();
-        store.configure("r", Mode.UPDATE, RoomStore.settings(0, 0, 0, false));
+        store.configure("r", Mode.UPDATE, RoomEngineFixture.settings(0, 0, 0, false));
         store.tidy();
         assertThat(physical()).isLessThan(before);
         store.trim("r", By.LENGTH, 0);
@@ -106,7 +106,7 @@ final class RoomMemoryTest {
         try (ShardImage source = store.engine.openImage(store.shard.index())) {
             sequence = source.sequence();
             time = source.time();
-            assertThat(source.next((address, length) -> RoomStore.append(image, address, length)))
+            assertThat(source.next((address, length) -> RoomEngineFixture.append(image, address, length)))
                     .isTrue();
             store.delete("big");
             store.fill("big", 3);
@@ -118,10 +118,10 @@ final class RoomMemoryTest {
             assertThat(second.size()).isLessThan(50_000);
             boolean more = true;
             while (more) {
-                more = source.next((address, length) -> RoomStore.append(image, address, length));
+                more = source.next((address, length) -> RoomEngineFixture.append(image, address, length));
             }
         }
-        try (RoomStore copy = new RoomStore(7)) {
+        try (RoomEngineFixture copy = new RoomEngineFixture(7)) {
             copy.restore(image.toByteArray(), sequence, time);
             assertThat(copy.shard.digest()).isEqualTo(digest);
         }

@@ -2,11 +2,11 @@ package io.synap.engine.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.queue.Message;
+import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.GroupOperation;
+import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.KvOperation;
-import io.synap.protocol.operation.Numbering;
+import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.SystemOperation;
 import io.synap.protocol.operation.TopicOperation;
@@ -23,16 +23,16 @@ import org.junit.jupiter.api.Test;
  * all families, and replaying the log must give the same state.
  */
 class SkippedNumbersTest {
-    private static final Bytes ROOM = RoomStore.name("room");
+    private static final Bytes ROOM = RoomEngineFixture.name("room");
     private static final Bytes GROUP = Bytes.utf8("workers");
-    private static final Bytes JOBS = RoomStore.name("jobs");
-    private static final Bytes READERS = RoomStore.name("readers");
+    private static final Bytes JOBS = RoomEngineFixture.name("jobs");
+    private static final Bytes READERS = RoomEngineFixture.name("readers");
 
     /** The numbers that users see; each one may occur only once. */
-    private static List<String> work(RoomStore store, int round) {
+    private static List<String> work(RoomEngineFixture store, int round) {
         List<String> seen = new ArrayList<>();
         store.apply(new KvOperation.Set(
-                RoomStore.name("key"),
+                RoomEngineFixture.name("key"),
                 Bytes.utf8("v" + round),
                 new KvOperation.Expiry.None(),
                 new KvOperation.Condition.Always(),
@@ -43,15 +43,15 @@ class SkippedNumbersTest {
         seen.add("id " + store.add("room", "*", "data", "v" + round));
         seen.add("offset " + (store.room("room").nextOffset() - 1));
         store.apply(
-                new GroupOperation.Read(ROOM, GROUP, Bytes.utf8("c"), 1, Long.MAX_VALUE, false, 0, 10),
-                delivery -> seen.add("delivery " + Delivery.deliveryNumber(delivery)));
+                new SharedGroupOperation.Read(ROOM, GROUP, Bytes.utf8("c"), 1, Long.MAX_VALUE, false, 0, 10),
+                delivery -> seen.add("delivery " + GroupEventDelivery.deliveryNumber(delivery)));
         store.apply(new TopicOperation.Join(READERS, Bytes.utf8("m" + round), 0));
         seen.add("generation " + store.outcome.number());
         store.apply(new QueueOperation.Publish(JOBS, List.of(message())));
         seen.add("message " + store.outcome.itemNumber(0));
         store.apply(
                 new QueueOperation.Receive(JOBS, Bytes.utf8("c"), 1, 0, false),
-                message -> seen.add("receipt " + Message.id(message) + "-" + Message.deliveryNumber(message)));
+                message -> seen.add("receipt " + QueueMessageBlock.id(message) + "-" + QueueMessageBlock.deliveryNumber(message)));
         return seen;
     }
 
@@ -59,15 +59,15 @@ class SkippedNumbersTest {
         return new QueueOperation.Message(Bytes.utf8("job"), -1, 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of());
     }
 
-    private static void prepare(RoomStore store) {
+    private static void prepare(RoomEngineFixture store) {
         store.apply(new QueueOperation.Configure(JOBS, QueueOperation.Mode.EITHER, Map.of()));
         store.apply(new QueueOperation.Publish(JOBS, List.of(message(), message(), message())));
         store.fill("room", 3);
-        store.apply(new GroupOperation.Create(
+        store.apply(new SharedGroupOperation.Create(
                 ROOM,
                 GROUP,
-                new GroupOperation.Config(30_000, 4, 1_000, 60_000, false, 100, 100),
-                new GroupOperation.Start.First(),
+                new SharedGroupOperation.Config(30_000, 4, 1_000, 60_000, false, 100, 100),
+                new SharedGroupOperation.Start.First(),
                 -1,
                 false,
                 10));
@@ -76,8 +76,8 @@ class SkippedNumbersTest {
 
     @Test
     void numbersOfLostOperationsAreNotReused() {
-        try (RoomStore lost = new RoomStore();
-                RoomStore rest = new RoomStore()) {
+        try (RoomEngineFixture lost = new RoomEngineFixture();
+                RoomEngineFixture rest = new RoomEngineFixture()) {
             prepare(lost);
             rest.replay(lost.log);
             rest.now = lost.now;
@@ -93,24 +93,24 @@ class SkippedNumbersTest {
 
     @Test
     void aRoomKnowsWhichOffsetsWereNeverUsed() {
-        try (RoomStore store = new RoomStore()) {
+        try (RoomEngineFixture store = new RoomEngineFixture()) {
             store.fill("room", 3);
             store.apply(new SystemOperation.Skip());
-            Room room = store.room("room");
+            StreamRoom room = store.room("room");
             assertThat(room.nextOffset()).isEqualTo(3);
-            assertThat(room.appendOffset()).isEqualTo(Numbering.SKIPPED + 3);
+            assertThat(room.appendOffset()).isEqualTo(EpochSequenceNumbers.SKIPPED + 3);
             store.fill("room", 2);
-            assertThat(store.offsets("room")).containsExactly(0L, 1L, 2L, Numbering.SKIPPED + 3, Numbering.SKIPPED + 4);
-            assertThat(List.of(room.had(2), room.had(3), room.had(100), room.had(Numbering.SKIPPED + 3)))
+            assertThat(store.offsets("room")).containsExactly(0L, 1L, 2L, EpochSequenceNumbers.SKIPPED + 3, EpochSequenceNumbers.SKIPPED + 4);
+            assertThat(List.of(room.had(2), room.had(3), room.had(100), room.had(EpochSequenceNumbers.SKIPPED + 3)))
                     .containsExactly(true, false, false, true);
-            assertThat(List.of(room.countFrom(0), room.countFrom(2), room.countFrom(Numbering.SKIPPED + 4)))
+            assertThat(List.of(room.countFrom(0), room.countFrom(2), room.countFrom(EpochSequenceNumbers.SKIPPED + 4)))
                     .containsExactly(5L, 3L, 1L);
         }
     }
 
     @Test
     void idsContinueAfterAnExplicitOne() {
-        try (RoomStore store = new RoomStore()) {
+        try (RoomEngineFixture store = new RoomEngineFixture()) {
             assertThat(store.add("room", "5-1", "data", "a")).isEqualTo("5-1");
             store.apply(new SystemOperation.Skip());
             assertThat(store.add("room", "5-2", "data", "b")).isEqualTo("5-2");
@@ -119,9 +119,9 @@ class SkippedNumbersTest {
 
     @Test
     void replayAndImagesGiveTheSameState() throws IOException {
-        try (RoomStore store = new RoomStore(1);
-                RoomStore replayed = new RoomStore(2);
-                RoomStore restored = new RoomStore(3)) {
+        try (RoomEngineFixture store = new RoomEngineFixture(1);
+                RoomEngineFixture replayed = new RoomEngineFixture(2);
+                RoomEngineFixture restored = new RoomEngineFixture(3)) {
             prepare(store);
             store.apply(new SystemOperation.Skip());
             byte[] image = store.image().toByteArray();
@@ -133,7 +133,7 @@ class SkippedNumbersTest {
             replayed.replay(store.log);
             restored.restore(image, sequence, store.now);
             restored.replay(store.log.subList(logged, store.log.size()));
-            for (RoomStore copy : List.of(replayed, restored)) {
+            for (RoomEngineFixture copy : List.of(replayed, restored)) {
                 assertThat(copy.shard.sequence()).isEqualTo(store.shard.sequence());
                 assertThat(copy.shard.digest()).isEqualTo(store.shard.digest());
             }

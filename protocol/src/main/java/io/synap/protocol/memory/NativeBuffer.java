@@ -77,7 +77,7 @@ public final class NativeBuffer {
             segment = larger;
         } else {
             long larger = NativeHeap.resize(0, size);
-            Memory.copy(address, larger, keep);
+            RawMemory.copy(address, larger, keep);
             use(larger, size, Cleaning.CLEANER.register(this, () -> NativeHeap.free(larger)));
         }
     }

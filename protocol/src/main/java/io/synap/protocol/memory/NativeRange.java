@@ -11,6 +11,6 @@ public interface NativeRange {
 
     /** Copies the bytes to the heap. */
     default byte[] toArray() {
-        return Memory.toArray(address(), length());
+        return RawMemory.toArray(address(), length());
     }
 }

@@ -1,6 +1,6 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeRange;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -36,7 +36,7 @@ public final class Bytes {
 
     /** Copies into native memory. */
     void copyTo(long target) {
-        Memory.copy(content, 0, target, content.length);
+        RawMemory.copy(content, 0, target, content.length);
     }
 
     @Override
@@ -49,9 +49,9 @@ public final class Bytes {
         return Arrays.hashCode(content);
     }
 
-    /** As {@link NameText} formats it. */
+    /** As {@link NameFormatter} formats it. */
     @Override
     public String toString() {
-        return NameText.of(content);
+        return NameFormatter.of(content);
     }
 }

@@ -1,11 +1,11 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A change of a hash, list, set or sorted set, see {@link CollectionWriter}.
+ * A change of a hash, list, set or sorted set, see {@link CollectionOperationWriter}.
  *
  * @param deadline of the key, with the option REPLACE; otherwise 0
  * @param rank of INSERT and SET; otherwise 0
@@ -30,7 +30,7 @@ public record CollectionOperation(
 
     OperationWriter encoded() {
         OperationWriter out = new OperationWriter()
-                .begin(OperationType.COLLECTION, CollectionWriter.flags(deadline, rank), key, deadline, rank)
+                .begin(OperationType.COLLECTION, CollectionOperationWriter.flags(deadline, rank), key, deadline, rank)
                 .putByte(verb.code())
                 .putByte(type.code())
                 .putByte(options);
@@ -42,7 +42,7 @@ public record CollectionOperation(
                 case Range each -> out.putLong(each.rank).putLong(each.count);
                 case Field each -> {
                     out.putBytes(each.field).putBytes(each.value);
-                    if ((options & CollectionWriter.WITH_DEADLINES) != 0) {
+                    if ((options & CollectionOperationWriter.WITH_DEADLINES) != 0) {
                         out.putLong(each.deadline);
                     }
                 }
@@ -54,10 +54,10 @@ public record CollectionOperation(
 
     static CollectionOperation decode(long operation) {
         CollectionVerb verb = CollectionVerb.of(operation);
-        ValueType type = CollectionWriter.type(operation);
-        int options = CollectionWriter.options(operation);
-        BodyReader body = new BodyReader().of(operation);
-        body.skip(CollectionWriter.HEAD_BYTES);
+        ValueType type = CollectionOperationWriter.type(operation);
+        int options = CollectionOperationWriter.options(operation);
+        OperationBodyReader body = new OperationBodyReader().of(operation);
+        body.skip(CollectionOperationWriter.HEAD_BYTES);
         List<Item> items = new ArrayList<>();
         while (body.hasMore()) {
             items.add(
@@ -65,7 +65,7 @@ public record CollectionOperation(
                             ? new Range(body.getLong(), body.getLong())
                             : item(verb, type, options, body));
         }
-        Bytes key = Bytes.of(Memory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+        Bytes key = Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
         return new CollectionOperation(
                 verb,
                 type,
@@ -76,13 +76,13 @@ public record CollectionOperation(
                 List.copyOf(items));
     }
 
-    private static Item item(CollectionVerb verb, ValueType type, int options, BodyReader body) {
+    private static Item item(CollectionVerb verb, ValueType type, int options, OperationBodyReader body) {
         Bytes member = Bytes.of(body.array());
         if (verb == CollectionVerb.PUT && type == ValueType.HASH) {
             return new Field(
                     member,
                     Bytes.of(body.array()),
-                    (options & CollectionWriter.WITH_DEADLINES) == 0 ? 0 : body.getLong());
+                    (options & CollectionOperationWriter.WITH_DEADLINES) == 0 ? 0 : body.getLong());
         }
         if (verb == CollectionVerb.PUT && type == ValueType.SORTED_SET) {
             return new Scored(member, Double.longBitsToDouble(body.getLong()));

@@ -1,8 +1,8 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 
-/** What an operation does to a collection, see {@link CollectionWriter}. The order is part of the on-disk format. */
+/** What an operation does to a collection, see {@link CollectionOperationWriter}. The order is part of the on-disk format. */
 public enum CollectionVerb {
     PUT,
     PUSH_FIRST,
@@ -17,7 +17,7 @@ public enum CollectionVerb {
 
     /** The verb of an operation of the type {@link OperationType#COLLECTION}. */
     public static CollectionVerb of(long operation) {
-        return ALL[Memory.getByte(EncodedOperation.value(operation))];
+        return ALL[RawMemory.getByte(EncodedOperation.value(operation))];
     }
 
     @SuppressWarnings("EnumOrdinal") // The order is fixed.

@@ -1,6 +1,6 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 
 /**
  * The canonical form of an operation: a flyweight over raw memory. Stateless; the caller owns the
@@ -36,11 +36,11 @@ public final class EncodedOperation {
     private EncodedOperation() {}
 
     public static int event(long operation) {
-        return Memory.getUnsignedByte(operation + 6);
+        return RawMemory.getUnsignedByte(operation + 6);
     }
 
     public static void setEvent(long operation, int event) {
-        Memory.putByte(operation + 6, (byte) event);
+        RawMemory.putByte(operation + 6, (byte) event);
     }
 
     /** The feature level that a reader of the operation must understand. */
@@ -49,23 +49,23 @@ public final class EncodedOperation {
     }
 
     public static int database(long operation) {
-        return Memory.getUnsignedByte(operation + 1);
+        return RawMemory.getUnsignedByte(operation + 1);
     }
 
     public static void setValueLength(long operation, int length) {
-        Memory.putInt(operation + 8, length);
+        RawMemory.putInt(operation + 8, length);
     }
 
     public static void setDatabase(long operation, int database) {
-        Memory.putByte(operation + 1, (byte) database);
+        RawMemory.putByte(operation + 1, (byte) database);
     }
 
     public static byte type(long operation) {
-        return Memory.getByte(operation);
+        return RawMemory.getByte(operation);
     }
 
     public static int flags(long operation) {
-        return Memory.getUnsignedShort(operation + 2);
+        return RawMemory.getUnsignedShort(operation + 2);
     }
 
     public static boolean has(long operation, int flag) {
@@ -73,16 +73,16 @@ public final class EncodedOperation {
     }
 
     public static int keyLength(long operation) {
-        return Memory.getUnsignedShort(operation + 4);
+        return RawMemory.getUnsignedShort(operation + 4);
     }
 
     public static int valueLength(long operation) {
-        return Memory.getInt(operation + 8);
+        return RawMemory.getInt(operation + 8);
     }
 
     /** Milliseconds since 1970, or 0 if the operation has no deadline. */
     public static long deadline(long operation) {
-        return has(operation, OperationFlags.HAS_DEADLINE) ? Memory.getLong(operation + HEADER_BYTES) : 0;
+        return has(operation, OperationFlags.HAS_DEADLINE) ? RawMemory.getLong(operation + HEADER_BYTES) : 0;
     }
 
     /** The argument, or 0 if the operation has none. */
@@ -90,7 +90,7 @@ public final class EncodedOperation {
         int flags = flags(operation);
         return (flags & OperationFlags.HAS_ARGUMENT) == 0
                 ? 0
-                : Memory.getLong(operation + HEADER_BYTES + ((flags & OperationFlags.HAS_DEADLINE) != 0 ? 8 : 0));
+                : RawMemory.getLong(operation + HEADER_BYTES + ((flags & OperationFlags.HAS_DEADLINE) != 0 ? 8 : 0));
     }
 
     public static int prefixLength(int flags) {
@@ -116,7 +116,7 @@ public final class EncodedOperation {
     /** The sequence of this operation if it follows the sequence {@code last}. */
     public static long sequenceAfter(long last, long operation) {
         return switch (type(operation)) {
-            case OperationType.SKIP -> last + Numbering.SKIPPED;
+            case OperationType.SKIP -> last + EpochSequenceNumbers.SKIPPED;
             case OperationType.MOVE_LOAD -> Math.max(last + 1, argument(operation));
             default -> last + 1;
         };
@@ -125,16 +125,16 @@ public final class EncodedOperation {
     /** Writes everything before the key, without a session, and returns the address for the key. */
     public static long putPrefix(
             long target, byte type, int flags, int keyLength, int valueLength, long deadline, long argument) {
-        Memory.putInt(target, (type & 0xff) | flags << 16);
-        Memory.putInt(target + 4, keyLength);
-        Memory.putInt(target + 8, valueLength);
+        RawMemory.putInt(target, (type & 0xff) | flags << 16);
+        RawMemory.putInt(target + 4, keyLength);
+        RawMemory.putInt(target + 8, valueLength);
         long at = target + HEADER_BYTES;
         if ((flags & OperationFlags.HAS_DEADLINE) != 0) {
-            Memory.putLong(at, deadline);
+            RawMemory.putLong(at, deadline);
             at += 8;
         }
         if ((flags & OperationFlags.HAS_ARGUMENT) != 0) {
-            Memory.putLong(at, argument);
+            RawMemory.putLong(at, argument);
             at += 8;
         }
         return at;

@@ -1,6 +1,6 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 
@@ -60,7 +60,7 @@ public final class EventFields {
             byte[] name = NAMES[code].getBytes(StandardCharsets.US_ASCII);
             NAME_BYTES[code] = name;
             ADDRESSES[code] = Arena.global().allocate(Math.max(1, name.length)).address();
-            Memory.copy(name, 0, ADDRESSES[code], name.length);
+            RawMemory.copy(name, 0, ADDRESSES[code], name.length);
         }
     }
 
@@ -69,7 +69,7 @@ public final class EventFields {
     /** The code of a name, the lowest one if there are several; 0 if it is not a well-known name. */
     public static int codeOf(long name, int length) {
         for (int code = 1; code < NAME_BYTES.length; code++) {
-            if (Memory.same(name, length, NAME_BYTES[code])) {
+            if (RawMemory.same(name, length, NAME_BYTES[code])) {
                 return code;
             }
         }
@@ -109,21 +109,21 @@ public final class EventFields {
         long at = target;
         int rest = number;
         for (; (rest & ~0x7f) != 0; rest >>>= 7) {
-            Memory.putByte(at++, (byte) (rest | 0x80));
+            RawMemory.putByte(at++, (byte) (rest | 0x80));
         }
-        Memory.putByte(at, (byte) rest);
+        RawMemory.putByte(at, (byte) rest);
         return at + 1;
     }
 
     /** Reads a varint; its length is {@link #varintBytes}. */
     public static int varint(long address) {
-        int first = Memory.getByte(address);
+        int first = RawMemory.getByte(address);
         if (first >= 0) {
             return first;
         }
         int number = first & 0x7f;
         for (int i = 1; i < VARINT_BYTES_MAX; i++) {
-            int next = Memory.getByte(address + i);
+            int next = RawMemory.getByte(address + i);
             number |= (next & 0x7f) << (7 * i);
             if (next >= 0) {
                 return number;
@@ -140,11 +140,11 @@ public final class EventFields {
 
     /** Writes a field up to its value; returns the address for the value. */
     public static long putHead(long target, int code, long name, int nameLength, int valueLength) {
-        Memory.putByte(target, (byte) code);
+        RawMemory.putByte(target, (byte) code);
         long at = target + 1;
         if (code == 0) {
             at = putVarint(at, nameLength);
-            Memory.copy(name, at, nameLength);
+            RawMemory.copy(name, at, nameLength);
             at += nameLength;
         }
         return putVarint(at, valueLength);

@@ -9,8 +9,8 @@ public sealed interface Operation
                 CollectionOperation,
                 QueueOperation,
                 StreamOperation,
-                GroupOperation,
+                SharedGroupOperation,
                 TopicOperation,
                 RecordOperation,
                 SystemOperation,
-                InSession {}
+                IdempotentOperation {}

@@ -11,11 +11,11 @@ import static io.synap.protocol.operation.OperationFlags.IF_VERSION;
 import static io.synap.protocol.operation.OperationFlags.KEEP_DEADLINE;
 import static io.synap.protocol.operation.OperationFlags.RETURN_OLD;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.KvOperation.Condition;
 import io.synap.protocol.operation.KvOperation.ExpireRule;
 import io.synap.protocol.operation.KvOperation.Expiry;
-import io.synap.protocol.state.Placement;
+import io.synap.protocol.state.ShardPlacement;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -26,9 +26,9 @@ public final class OperationCodec {
     /** An upper bound of what {@link #encode} writes for this operation, in bytes. */
     public static int encodedLengthMax(Operation operation) {
         int body = switch (operation) {
-            case InSession within -> encodedLengthMax(within.operation());
+            case IdempotentOperation within -> encodedLengthMax(within.operation());
             case StreamOperation stream -> StreamCodec.lengthMax(stream);
-            case GroupOperation group -> GroupCodec.lengthMax(group);
+            case SharedGroupOperation group -> SharedGroupOperationCodec.lengthMax(group);
             case KvOperation.Set set -> set.key().length() + set.value().length();
             case KvOperation.Delete delete -> delete.key().length();
             case KvOperation.Expire expire -> expire.key().length();
@@ -61,9 +61,9 @@ public final class OperationCodec {
     /** Writes the canonical form at an address and returns its length in bytes. */
     public static int encode(Operation operation, long target) {
         return switch (operation) {
-            case InSession within -> encode(within, target);
+            case IdempotentOperation within -> encode(within, target);
             case StreamOperation stream -> StreamCodec.encode(stream, target);
-            case GroupOperation group -> GroupCodec.encode(group, target);
+            case SharedGroupOperation group -> SharedGroupOperationCodec.encode(group, target);
             case KvOperation.Set set -> encodeSet(set, target);
             case KvOperation.Delete delete -> encodeDelete(delete, target);
             case KvOperation.Expire expire ->
@@ -115,7 +115,7 @@ public final class OperationCodec {
     public static Operation decode(long operation) {
         Operation decoded = decodeItself(operation);
         return EncodedOperation.has(operation, OperationFlags.IN_SESSION)
-                ? new InSession(decoded, SessionPrefix.stamp(operation))
+                ? new IdempotentOperation(decoded, SessionPrefix.stamp(operation))
                 : decoded;
     }
 
@@ -127,8 +127,8 @@ public final class OperationCodec {
         if (type == OperationType.COLLECTION) {
             return CollectionOperation.decode(operation);
         }
-        if (GroupCodec.isGroup(type)) {
-            return GroupCodec.decode(operation);
+        if (SharedGroupOperationCodec.isGroup(type)) {
+            return SharedGroupOperationCodec.decode(operation);
         }
         if (OperationType.isOfStreams(type)) {
             return StreamCodec.decode(operation);
@@ -162,12 +162,12 @@ public final class OperationCodec {
             case OperationType.APPEND -> new KvOperation.Append(key, value);
             case OperationType.SET_RANGE -> new KvOperation.SetRange(key, argument, value);
             case OperationType.TAKE ->
-                new KvOperation.Take(key, argument, Memory.getLong(EncodedOperation.value(operation)));
+                new KvOperation.Take(key, argument, RawMemory.getLong(EncodedOperation.value(operation)));
             case OperationType.FLUSH -> new KvOperation.Flush();
             case OperationType.ADVANCE -> new SystemOperation.Advance(argument, expired(operation));
             case OperationType.SKIP -> new SystemOperation.Skip();
             case OperationType.REMEMBER -> new SystemOperation.Remember(argument, value);
-            case OperationType.MOVE_PLACE -> new SystemOperation.Place(placement(new BodyReader().of(operation)));
+            case OperationType.MOVE_PLACE -> new SystemOperation.Place(placement(new OperationBodyReader().of(operation)));
             case OperationType.MOVE_PIECE -> new SystemOperation.Piece(value);
             case OperationType.MOVE_LOAD -> new SystemOperation.Load(argument);
             case OperationType.RECORD_PUT -> new RecordOperation.Put(key, value, argument);
@@ -176,11 +176,11 @@ public final class OperationCodec {
         };
     }
 
-    private static int encode(InSession within, long target) {
+    private static int encode(IdempotentOperation within, long target) {
         // Written after its final place, so that only the part before the key has to be moved.
         long itself = target + SessionPrefix.BYTES;
         var _ = encode(within.operation(), itself);
-        SessionStamp stamp = within.stamp();
+        SessionRequestId stamp = within.stamp();
         SessionPrefix.copy(
                 itself,
                 target,
@@ -192,7 +192,7 @@ public final class OperationCodec {
         return EncodedOperation.length(target);
     }
 
-    private static int encode(Placement placement, long target) {
+    private static int encode(ShardPlacement placement, long target) {
         OperationWriter writer = new OperationWriter().begin(OperationType.MOVE_PLACE, Bytes.EMPTY);
         var _ = writer.putByte(placement.state().code())
                 .putInt(placement.group())
@@ -202,8 +202,8 @@ public final class OperationCodec {
     }
 
     /** Reads a placement from the body of an operation, or of an item. */
-    public static Placement placement(BodyReader body) {
-        return new Placement(Placement.State.ofCode(body.getByte()), body.getInt(), body.getLong());
+    public static ShardPlacement placement(OperationBodyReader body) {
+        return new ShardPlacement(ShardPlacement.State.ofCode(body.getByte()), body.getInt(), body.getLong());
     }
 
     private static OperationWriter encoded(TopicOperation operation) {
@@ -237,7 +237,7 @@ public final class OperationCodec {
         long at = EncodedOperation.putPrefix(
                 target, OperationType.TAKE, HAS_ARGUMENT, length, Long.BYTES, 0, take.costNanos());
         take.key().copyTo(at);
-        Memory.putLong(at + length, take.capacityNanos());
+        RawMemory.putLong(at + length, take.capacityNanos());
         return EncodedOperation.length(target);
     }
 
@@ -251,7 +251,7 @@ public final class OperationCodec {
 
     private static List<Bytes> expired(long advance) {
         List<Bytes> keys = new ArrayList<>();
-        BodyReader body = new BodyReader().of(advance);
+        OperationBodyReader body = new OperationBodyReader().of(advance);
         while (body.hasMore()) {
             long key = body.shortBytes();
             keys.add(bytes(key, body.bytesLength()));
@@ -267,7 +267,7 @@ public final class OperationCodec {
     }
 
     private static Bytes bytes(long address, int length) {
-        return Bytes.of(Memory.toArray(address, length));
+        return Bytes.of(RawMemory.toArray(address, length));
     }
 
     private static int flagsOf(Condition condition) {

@@ -23,7 +23,7 @@ public final class OperationType {
      * lists the keys among them, which are all in the database of the operation: for each a u16 length and the bytes.
      */
     public static final byte ADVANCE = 9;
-    /** Skip numbers in everything that the shard counts, see {@link Numbering}. */
+    /** Skip numbers in everything that the shard counts, see {@link EpochSequenceNumbers}. */
     public static final byte SKIP = 10;
     /** Take from a rate limiter: the cost as argument, the capacity as an i64 value, both in nanoseconds. */
     public static final byte TAKE = 11;
@@ -37,7 +37,7 @@ public final class OperationType {
     /** Load the pieces. The argument is the lowest sequence that the shard has afterwards. */
     public static final byte MOVE_LOAD = 14;
 
-    /** Change a hash, list, set or sorted set, see {@link CollectionWriter}. */
+    /** Change a hash, list, set or sorted set, see {@link CollectionOperationWriter}. */
     public static final byte COLLECTION = 15;
 
     /** The first of the operations on queues, see QueueOperation. */
@@ -109,7 +109,7 @@ public final class OperationType {
     /** Tells readers of the log that a room has left this name by the {@link #ROOM_MOVE} before it. It only takes a sequence. */
     public static final byte ROOM_LEFT = 44;
 
-    /** The first of the operations on shared groups, see {@link GroupOperation}. */
+    /** The first of the operations on shared groups, see {@link SharedGroupOperation}. */
     public static final byte SHARED_FIRST = 48;
 
     public static final byte SHARED_CREATE = SHARED_FIRST;

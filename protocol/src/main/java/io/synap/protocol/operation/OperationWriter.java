@@ -1,6 +1,6 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
 import java.lang.ref.Reference;
 
@@ -8,7 +8,7 @@ import java.lang.ref.Reference;
  * Writes operations whose value is a body of several fields. Confined to its owner, which reuses it. The result of
  * {@link #end} is valid until the next {@link #begin}.
  *
- * <p>Numbers are little-endian; bytes are a u32 length, then the bytes. {@link BodyReader} reads them.
+ * <p>Numbers are little-endian; bytes are a u32 length, then the bytes. {@link OperationBodyReader} reads them.
  */
 public final class OperationWriter {
     private static final int KEPT_BYTES_MAX = 1 << 20;
@@ -32,7 +32,7 @@ public final class OperationWriter {
         used = 0;
         long target = reserve(EncodedOperation.PREFIX_BYTES_MAX + (long) nameLength);
         long at = EncodedOperation.putPrefix(target, type, flags, nameLength, 0, deadline, argument);
-        Memory.copy(name, at, nameLength);
+        RawMemory.copy(name, at, nameLength);
         used = at + nameLength - target;
         body = used;
         return this;
@@ -60,34 +60,34 @@ public final class OperationWriter {
     }
 
     public OperationWriter putByte(int value) {
-        Memory.putByte(reserve(1), (byte) value);
+        RawMemory.putByte(reserve(1), (byte) value);
         used++;
         return this;
     }
 
     public OperationWriter putInt(int value) {
-        Memory.putInt(reserve(4), value);
+        RawMemory.putInt(reserve(4), value);
         used += 4;
         return this;
     }
 
     public OperationWriter putLong(long value) {
-        Memory.putLong(reserve(8), value);
+        RawMemory.putLong(reserve(8), value);
         used += 8;
         return this;
     }
 
     public OperationWriter putBytes(long address, int length) {
         long target = reserve(4L + length);
-        Memory.putInt(target, length);
-        Memory.copy(address, target + 4, length);
+        RawMemory.putInt(target, length);
+        RawMemory.copy(address, target + 4, length);
         used += 4L + length;
         return this;
     }
 
     /** Writes bytes without their length. */
     public OperationWriter putRaw(long address, int length) {
-        Memory.copy(address, reserve(length), length);
+        RawMemory.copy(address, reserve(length), length);
         used += length;
         return this;
     }
@@ -101,7 +101,7 @@ public final class OperationWriter {
 
     public OperationWriter putBytes(Bytes bytes) {
         long target = reserve(4L + bytes.length());
-        Memory.putInt(target, bytes.length());
+        RawMemory.putInt(target, bytes.length());
         bytes.copyTo(target + 4);
         used += 4L + bytes.length();
         return this;
@@ -110,8 +110,8 @@ public final class OperationWriter {
     /** Writes at most 65,535 bytes, with a u16 length. */
     public OperationWriter putShortBytes(long address, int length) {
         long target = reserve(2L + length);
-        Memory.putShort(target, (short) length);
-        Memory.copy(address, target + 2, length);
+        RawMemory.putShort(target, (short) length);
+        RawMemory.copy(address, target + 2, length);
         used += 2L + length;
         return this;
     }
@@ -119,7 +119,7 @@ public final class OperationWriter {
     /** Writes at most 65,535 bytes, with a u16 length. */
     public OperationWriter putShortBytes(Bytes bytes) {
         long target = reserve(2L + bytes.length());
-        Memory.putShort(target, (short) bytes.length());
+        RawMemory.putShort(target, (short) bytes.length());
         bytes.copyTo(target + 2);
         used += 2L + bytes.length();
         return this;
@@ -132,7 +132,7 @@ public final class OperationWriter {
 
     /** Overwrites an int at a position from {@link #mark}. */
     public void patchInt(long mark, int value) {
-        Memory.putInt(base + mark, value);
+        RawMemory.putInt(base + mark, value);
     }
 
     /** The body's length so far, in bytes. */
@@ -154,7 +154,7 @@ public final class OperationWriter {
     /** Copies the finished operation to another address; returns its length in bytes. */
     int copyTo(long target) {
         try {
-            Memory.copy(base, target, used);
+            RawMemory.copy(base, target, used);
             return length();
         } finally {
             // The buffer's memory lives as long as the writer is reachable.

@@ -1,6 +1,6 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.QueueOperation.Header;
 import io.synap.protocol.operation.QueueOperation.Message;
 import io.synap.protocol.operation.QueueOperation.Mode;
@@ -248,8 +248,8 @@ public final class QueueCodec {
 
     /** Reads a well-formed operation on a queue. */
     static QueueOperation decode(long operation) {
-        Bytes queue = Bytes.of(Memory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
-        BodyReader body = new BodyReader().of(operation);
+        Bytes queue = Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+        OperationBodyReader body = new OperationBodyReader().of(operation);
         return switch (EncodedOperation.type(operation)) {
             case OperationType.QUEUE_CONFIGURE ->
                 new QueueOperation.Configure(queue, Mode.ofCode(body.getByte()), settings(body));
@@ -283,7 +283,7 @@ public final class QueueCodec {
         };
     }
 
-    private static Map<QueueSetting, Long> settings(BodyReader body) {
+    private static Map<QueueSetting, Long> settings(OperationBodyReader body) {
         Map<QueueSetting, Long> settings = new LinkedHashMap<>();
         while (body.hasMore()) {
             QueueSetting setting = QueueSetting.ofCode(body.getByte());
@@ -301,7 +301,7 @@ public final class QueueCodec {
         long end = at + EncodedOperation.valueLength(publish);
         int count = 0;
         while (at < end) {
-            int flags = Memory.getUnsignedByte(at);
+            int flags = RawMemory.getUnsignedByte(at);
             at += 1
                     + ((flags & HAS_PRIORITY) != 0 ? 1 : 0)
                     + ((flags & HAS_DELAY) != 0 ? 8 : 0)
@@ -309,14 +309,14 @@ public final class QueueCodec {
                     + ((flags & HAS_MAX_DELIVERIES) != 0 ? 4 : 0);
             int ranges = 1 + Integer.bitCount(flags & (HAS_DEDUP_ID | HAS_ORDERING_KEY | HAS_HEADERS));
             for (int i = 0; i < ranges; i++) {
-                at += 4L + Memory.getInt(at);
+                at += 4L + RawMemory.getInt(at);
             }
             count++;
         }
         return count;
     }
 
-    private static List<Message> messages(BodyReader body) {
+    private static List<Message> messages(OperationBodyReader body) {
         List<Message> messages = new ArrayList<>();
         while (body.hasMore()) {
             int flags = body.getByte();
@@ -332,9 +332,9 @@ public final class QueueCodec {
         return messages;
     }
 
-    private static List<Header> headers(BodyReader body) {
+    private static List<Header> headers(OperationBodyReader body) {
         long address = body.bytes();
-        BodyReader reader = new BodyReader().of(address, body.bytesLength());
+        OperationBodyReader reader = new OperationBodyReader().of(address, body.bytesLength());
         List<Header> headers = new ArrayList<>();
         while (reader.hasMore()) {
             headers.add(new Header(shortBytes(reader), shortBytes(reader)));
@@ -342,7 +342,7 @@ public final class QueueCodec {
         return headers;
     }
 
-    private static List<Receipt> receipts(BodyReader body) {
+    private static List<Receipt> receipts(OperationBodyReader body) {
         List<Receipt> receipts = new ArrayList<>();
         while (body.hasMore()) {
             receipts.add(new Receipt(body.getLong(), body.getInt()));
@@ -350,7 +350,7 @@ public final class QueueCodec {
         return receipts;
     }
 
-    private static List<Long> ids(BodyReader body) {
+    private static List<Long> ids(OperationBodyReader body) {
         List<Long> ids = new ArrayList<>();
         while (body.hasMore()) {
             ids.add(body.getLong() & ~WITHOUT_TTL);
@@ -358,12 +358,12 @@ public final class QueueCodec {
         return ids;
     }
 
-    private static Bytes bytes(BodyReader body) {
+    private static Bytes bytes(OperationBodyReader body) {
         return Bytes.of(body.array());
     }
 
-    private static Bytes shortBytes(BodyReader body) {
+    private static Bytes shortBytes(OperationBodyReader body) {
         long address = body.shortBytes();
-        return Bytes.of(Memory.toArray(address, body.bytesLength()));
+        return Bytes.of(RawMemory.toArray(address, body.bytesLength()));
     }
 }

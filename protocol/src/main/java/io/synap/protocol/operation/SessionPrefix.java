@@ -1,6 +1,6 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 
 /**
  * The session fields of an encoded operation; they are stored before its key. Stateless.
@@ -14,7 +14,7 @@ import io.synap.protocol.memory.Memory;
  * 34  u16  reserved, 0
  * </pre>
  *
- * See {@link SessionStamp} for what they mean.
+ * See {@link SessionRequestId} for what they mean.
  */
 public final class SessionPrefix {
     public static final int BYTES = 36;
@@ -23,28 +23,28 @@ public final class SessionPrefix {
 
     /** The session's first half. Like the other methods, valid only for operations with IN_SESSION. */
     public static long high(long operation) {
-        return Memory.getLong(at(operation));
+        return RawMemory.getLong(at(operation));
     }
 
     public static long low(long operation) {
-        return Memory.getLong(at(operation) + 8);
+        return RawMemory.getLong(at(operation) + 8);
     }
 
     public static long number(long operation) {
-        return Memory.getLong(at(operation) + 16);
+        return RawMemory.getLong(at(operation) + 16);
     }
 
     public static long answeredBelow(long operation) {
-        return Memory.getLong(at(operation) + 24);
+        return RawMemory.getLong(at(operation) + 24);
     }
 
     public static int part(long operation) {
-        return Memory.getUnsignedShort(at(operation) + 32);
+        return RawMemory.getUnsignedShort(at(operation) + 32);
     }
 
     /** All fields as one object. */
-    public static SessionStamp stamp(long operation) {
-        return new SessionStamp(
+    public static SessionRequestId stamp(long operation) {
+        return new SessionRequestId(
                 new SessionId(high(operation), low(operation)),
                 number(operation),
                 answeredBelow(operation),
@@ -68,15 +68,15 @@ public final class SessionPrefix {
         int head = EncodedOperation.prefixLength(flags);
         long at = target + head;
         if (at + BYTES != operation + head) {
-            Memory.copy(operation + head, at + BYTES, length - head);
+            RawMemory.copy(operation + head, at + BYTES, length - head);
         }
-        Memory.copy(operation, target, head);
-        Memory.putShort(target + 2, (short) (flags | OperationFlags.IN_SESSION));
-        Memory.putLong(at, high);
-        Memory.putLong(at + 8, low);
-        Memory.putLong(at + 16, number);
-        Memory.putLong(at + 24, answeredBelow);
-        Memory.putInt(at + 32, part);
+        RawMemory.copy(operation, target, head);
+        RawMemory.putShort(target + 2, (short) (flags | OperationFlags.IN_SESSION));
+        RawMemory.putLong(at, high);
+        RawMemory.putLong(at + 8, low);
+        RawMemory.putLong(at + 16, number);
+        RawMemory.putLong(at + 24, answeredBelow);
+        RawMemory.putInt(at + 32, part);
     }
 
     private static long at(long operation) {

@@ -1,6 +1,6 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.StreamOperation.Append;
 import io.synap.protocol.operation.StreamOperation.Configure;
 import io.synap.protocol.operation.StreamOperation.EventId;
@@ -122,7 +122,7 @@ public final class StreamCodec {
                 field.value().copyTo(at);
                 at += field.value().length();
             }
-            return Memory.toArray(begin, (int) (at - begin));
+            return RawMemory.toArray(begin, (int) (at - begin));
         }
     }
 
@@ -138,8 +138,8 @@ public final class StreamCodec {
     }
 
     static StreamOperation decode(long operation) {
-        Bytes room = Bytes.of(Memory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
-        BodyReader body = new BodyReader().of(operation);
+        Bytes room = Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+        OperationBodyReader body = new OperationBodyReader().of(operation);
         return switch (EncodedOperation.type(operation)) {
             case OperationType.ROOM_CONFIGURE -> new Configure(room, Mode.of(body.getByte()), readSettings(body));
             case OperationType.ROOM_DELETE -> new StreamOperation.Delete(room);
@@ -152,7 +152,7 @@ public final class StreamCodec {
         };
     }
 
-    private static Settings readSettings(BodyReader body) {
+    private static Settings readSettings(OperationBodyReader body) {
         int given = body.getByte();
         long eventsMax = body.getLong();
         long bytesMax = body.getLong();
@@ -165,14 +165,14 @@ public final class StreamCodec {
                 (given & 8) == 0 ? null : compacted);
     }
 
-    private static Trim readTrim(BodyReader body) {
+    private static Trim readTrim(OperationBodyReader body) {
         Trim.By by = Trim.By.of(body.getByte());
         return by == Trim.By.NOTHING
                 ? Trim.NONE
                 : new Trim(by, body.getByte() != 0, body.getLong(), body.getLong(), body.getLong());
     }
 
-    private static List<NewEvent> readEvents(BodyReader body) {
+    private static List<NewEvent> readEvents(OperationBodyReader body) {
         List<NewEvent> events = new ArrayList<>();
         for (int left = body.getInt(); left > 0; left--) {
             EventId.Kind kind = EventId.Kind.of(body.getByte());
@@ -188,7 +188,7 @@ public final class StreamCodec {
         List<Field> fields = new ArrayList<>();
         long at = address;
         for (int i = 0; i < count; i++) {
-            int code = Memory.getUnsignedByte(at++);
+            int code = RawMemory.getUnsignedByte(at++);
             Bytes name = Bytes.utf8(EventFields.name(code));
             if (code == 0) {
                 name = bytes(at);
@@ -203,10 +203,10 @@ public final class StreamCodec {
 
     private static Bytes bytes(long address) {
         int length = EventFields.varint(address);
-        return Bytes.of(Memory.toArray(address + EventFields.varintBytes(length), length));
+        return Bytes.of(RawMemory.toArray(address + EventFields.varintBytes(length), length));
     }
 
-    private static List<EventId> readIds(BodyReader body) {
+    private static List<EventId> readIds(OperationBodyReader body) {
         List<EventId> ids = new ArrayList<>();
         for (int left = body.getInt(); left > 0; left--) {
             ids.add(new EventId(EventId.Kind.EXPLICIT, body.getLong(), body.getLong()));

@@ -1,6 +1,6 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.state.Placement;
+import io.synap.protocol.state.ShardPlacement;
 import java.util.List;
 
 /** An operation on the shard itself, not on a key, queue, room or topic. */
@@ -19,7 +19,7 @@ public sealed interface SystemOperation extends Operation {
 
     /**
      * Skips numbers in everything that the shard counts and users see: its sequence, ids, offsets, receipts. A server
-     * that may have lost operations starts with it, so that no number is used twice. See {@link Numbering}.
+     * that may have lost operations starts with it, so that no number is used twice. See {@link EpochSequenceNumbers}.
      */
     record Skip() implements SystemOperation {}
 
@@ -32,9 +32,9 @@ public sealed interface SystemOperation extends Operation {
     record Remember(long command, Bytes reply) implements SystemOperation {}
 
     /** Sets where the shard is served. A shard that is away or arrives loses all data of clients. */
-    record Place(Placement placement) implements SystemOperation {}
+    record Place(ShardPlacement placement) implements SystemOperation {}
 
-    /** Keeps the next bytes of a shard that arrives, at least one; see {@link MoveFrames}. */
+    /** Keeps the next bytes of a shard that arrives, at least one; see {@link ShardMigrationFrames}. */
     record Piece(Bytes bytes) implements SystemOperation {}
 
     /**

@@ -1,6 +1,6 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.TopicOperation.PartitionOffset;
 import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.protocol.operation.TopicOperation.Strategy;
@@ -69,8 +69,8 @@ public final class TopicCodec {
      * @throws IllegalStateException if the body does not match the operation's type
      */
     public static TopicOperation decode(long operation) {
-        Bytes name = Bytes.of(Memory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
-        BodyReader body = new BodyReader().of(operation);
+        Bytes name = Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+        OperationBodyReader body = new OperationBodyReader().of(operation);
         TopicOperation decoded = decode(EncodedOperation.type(operation), name, body);
         if (body.hasMore()) {
             throw new IllegalStateException("a body is longer than its operation");
@@ -78,7 +78,7 @@ public final class TopicCodec {
         return decoded;
     }
 
-    private static TopicOperation decode(byte type, Bytes name, BodyReader body) {
+    private static TopicOperation decode(byte type, Bytes name, OperationBodyReader body) {
         return switch (type) {
             case OperationType.TOPIC_CREATE -> new TopicOperation.CreateTopic(name, body.getInt());
             case OperationType.TOPIC_DELETE -> new TopicOperation.DeleteTopic(name);
@@ -107,7 +107,7 @@ public final class TopicCodec {
         };
     }
 
-    private static Bytes bytes(BodyReader body) {
+    private static Bytes bytes(OperationBodyReader body) {
         return Bytes.of(body.array());
     }
 
@@ -117,7 +117,7 @@ public final class TopicCodec {
         return writer.end();
     }
 
-    private static List<PartitionOffset> offsets(BodyReader body) {
+    private static List<PartitionOffset> offsets(OperationBodyReader body) {
         int count = body.getInt();
         List<PartitionOffset> offsets = new ArrayList<>();
         for (int i = 0; i < count; i++) {

@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * A change of partitioned topics and of exclusive consumer groups.
  *
- * <p>A topic is only a number of partitions; their events are in rooms, see {@link io.synap.protocol.Partitions}. An
+ * <p>A topic is only a number of partitions; their events are in rooms, see {@link io.synap.protocol.TopicPartitioner}. An
  * exclusive group divides the partitions of a topic among its members: each partition has at most one owner. Every
  * change of the membership creates a new generation with a new assignment. Members keep their session alive with
  * heartbeats; when a session expires, its member is removed.

@@ -48,7 +48,7 @@ public final class RdbFile {
 
     /**
      * @param size the size of the file, or {@link Long#MAX_VALUE} if it is not known
-     * @param stringBytesMax a value with a larger string is {@link Item.Unsupported}
+     * @param stringBytesMax a value with a larger string is {@link RdbValueElement.Unsupported}
      */
     public RdbFile(InputStream stream, long size, int stringBytesMax) {
         in = new RdbInput(stream, size, stringBytesMax);
@@ -61,7 +61,7 @@ public final class RdbFile {
             throw new RdbException(otherFormat(start.toString()));
         }
         version = Integer.parseInt(header.group(header.group(1) == null ? 2 : 1));
-        if (!Payload.isKnown(version)) {
+        if (!RdbDumpPayload.isKnown(version)) {
             throw new RdbException("version " + version + " of the RDB format is not supported");
         }
     }
@@ -79,7 +79,7 @@ public final class RdbFile {
             type = in.unsignedByte();
             switch (type) {
                 case SLOT_SIZES -> skipNumbers(3);
-                case MODULE_DATA -> ValueReader.skipModule(in);
+                case MODULE_DATA -> RdbValueReader.skipModule(in);
                 case IDLE_TIME -> skipNumbers(1);
                 case FREQUENCY -> in.skip(1);
                 case PROPERTY -> {
@@ -138,11 +138,11 @@ public final class RdbFile {
         return deadline;
     }
 
-    public void readValue(Consumer<Item> items) {
-        if (type == RdbTypes.HASH_OF_VALKEY && version != Payload.VERSION_OF_VALKEY) {
+    public void readValue(Consumer<RdbValueElement> items) {
+        if (type == RdbTypes.HASH_OF_VALKEY && version != RdbDumpPayload.VERSION_OF_VALKEY) {
             throw new RdbException("a hash has the format of a release candidate of Redis 7.4");
         }
-        new ValueReader(in, items).read(type);
+        new RdbValueReader(in, items).read(type);
     }
 
     /** The number of bytes that have been read. */

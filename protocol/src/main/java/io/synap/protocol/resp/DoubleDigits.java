@@ -1,6 +1,6 @@
 package io.synap.protocol.resp;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.math.BigInteger;
 
 /**
@@ -146,15 +146,15 @@ final class DoubleDigits {
     private static long putWithPoint(long target, long digits, int before) {
         long end = RespText.putLong(target + 1, digits);
         for (int i = 0; i < before; i++) {
-            Memory.putByte(target + i, Memory.getByte(target + i + 1));
+            RawMemory.putByte(target + i, RawMemory.getByte(target + i + 1));
         }
-        Memory.putByte(target + before, (byte) '.');
+        RawMemory.putByte(target + before, (byte) '.');
         return end;
     }
 
     private static long putZeros(long target, int count) {
         for (int i = 0; i < count; i++) {
-            Memory.putByte(target + i, (byte) '0');
+            RawMemory.putByte(target + i, (byte) '0');
         }
         return target + count;
     }

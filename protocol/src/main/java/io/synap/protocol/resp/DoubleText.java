@@ -1,6 +1,6 @@
 package io.synap.protocol.resp;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
 import java.lang.ref.Reference;
 import java.nio.charset.StandardCharsets;
@@ -39,11 +39,11 @@ public final class DoubleText {
      */
     public static double parseLeniently(long address, int length) {
         int end = 0;
-        while (end < Math.min(length, TEXT_BYTES_MAX + 1) && Memory.getByte(address + end) != 0) {
+        while (end < Math.min(length, TEXT_BYTES_MAX + 1) && RawMemory.getByte(address + end) != 0) {
             end++;
         }
         int start = 0;
-        while (start < end && isSpace(Memory.getByte(address + start))) {
+        while (start < end && isSpace(RawMemory.getByte(address + start))) {
             start++;
         }
         if (end > TEXT_BYTES_MAX) {
@@ -57,7 +57,7 @@ public final class DoubleText {
     }
 
     private static double parse(long address, int length, boolean saturates) {
-        int first = length == 0 ? 0 : Memory.getByte(address);
+        int first = length == 0 ? 0 : RawMemory.getByte(address);
         int start = first == '-' || first == '+' ? 1 : 0;
         double sign = first == '-' ? -1 : 1;
         long sum = 0;
@@ -65,7 +65,7 @@ public final class DoubleText {
         int point = -1;
         int at = start;
         for (; at < length && digits < LONG_DIGITS; at++) {
-            int digit = Memory.getByte(address + at) - '0';
+            int digit = RawMemory.getByte(address + at) - '0';
             if (digit >= 0 && digit <= 9) {
                 sum = sum * 10 + digit;
                 digits++;
@@ -128,6 +128,6 @@ public final class DoubleText {
     }
 
     private static String text(long address, int length) {
-        return new String(Memory.toArray(address, length), StandardCharsets.ISO_8859_1);
+        return new String(RawMemory.toArray(address, length), StandardCharsets.ISO_8859_1);
     }
 }

@@ -1,6 +1,6 @@
 package io.synap.protocol.resp;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -45,7 +45,7 @@ public final class Glob {
         try (Arena arena = Arena.ofConfined()) {
             byte[] bytes = ascii.getBytes(StandardCharsets.ISO_8859_1);
             long copy = arena.allocate(Math.max(1, bytes.length)).address();
-            Memory.copy(bytes, 0, copy, bytes.length);
+            RawMemory.copy(bytes, 0, copy, bytes.length);
             return matches(copy, bytes.length);
         }
     }
@@ -68,7 +68,7 @@ public final class Glob {
                 starIn = in;
                 continue;
             }
-            int next = at < pattern.length ? one(at, Memory.getByte(text + in)) : -1;
+            int next = at < pattern.length ? one(at, RawMemory.getByte(text + in)) : -1;
             if (next >= 0) {
                 at = next;
                 in++;

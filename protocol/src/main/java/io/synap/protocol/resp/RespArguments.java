@@ -1,6 +1,6 @@
 package io.synap.protocol.resp;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -60,7 +60,7 @@ public final class RespArguments {
 
     /** The start of an argument as a string. */
     public String latin1(int index, int lengthMax) {
-        byte[] beginning = Memory.toArray(address(index), Math.min(length(index), lengthMax));
+        byte[] beginning = RawMemory.toArray(address(index), Math.min(length(index), lengthMax));
         return new String(beginning, StandardCharsets.ISO_8859_1);
     }
 
@@ -71,7 +71,7 @@ public final class RespArguments {
         copy.base = copy.memory.address();
         long offset = 0;
         for (int i = 0; i < count; i++) {
-            Memory.copy(address(i), copy.base + offset, length(i));
+            RawMemory.copy(address(i), copy.base + offset, length(i));
             copy.add(offset, length(i));
             offset += length(i);
         }
@@ -79,7 +79,7 @@ public final class RespArguments {
     }
 
     public byte[] bytes(int index) {
-        return Memory.toArray(address(index), length(index));
+        return RawMemory.toArray(address(index), length(index));
     }
 
     /** Removes all arguments. */

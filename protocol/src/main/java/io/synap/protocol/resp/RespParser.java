@@ -2,7 +2,7 @@ package io.synap.protocol.resp;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 
 /**
  * Reads one request after another from native memory. Confined to one thread.
@@ -62,7 +62,7 @@ public final class RespParser {
             }
             arguments.begin();
             position = 0;
-            state = Memory.getByte(start) == '*' ? State.COUNT : State.INLINE;
+            state = RawMemory.getByte(start) == '*' ? State.COUNT : State.INLINE;
         }
         if (state == State.INLINE) {
             return inline(start, end);
@@ -144,7 +144,7 @@ public final class RespParser {
             if (lineEnd < 0) {
                 return false;
             }
-            byte first = Memory.getByte(start + position);
+            byte first = RawMemory.getByte(start + position);
             if (first != '$') {
                 char shown = first == '\r' || first == '\n' ? ' ' : (char) (first & 0xff);
                 throw malformed("expected '$', got '" + shown + "'");
@@ -167,7 +167,7 @@ public final class RespParser {
         if (end - start - position < SHORT_LINE_BYTES_MAX) {
             return -1;
         }
-        int line = Memory.getInt(start + position);
+        int line = RawMemory.getInt(start + position);
         int first = (line >> 8 & 0xff) - '0';
         int second = (line >> 16 & 0xff) - '0';
         if ((line & 0xff) != prefix || first < 1 || first > 9) {
@@ -189,7 +189,7 @@ public final class RespParser {
         // The limit bounds how much is scanned again each time more bytes arrive.
         long stop = Math.min(end, start + position + limits.inlineBytesMax() + 1);
         for (long at = start + position; at < stop; at++) {
-            if (Memory.getByte(at) == '\r') {
+            if (RawMemory.getByte(at) == '\r') {
                 return at + 1 < end ? (int) (at - start) : -1;
             }
         }
@@ -206,12 +206,12 @@ public final class RespParser {
     }
 
     private long inline(long start, long end) {
-        if (WebLine.isTls(start)) {
+        if (CrossProtocolAttackDetector.isTls(start)) {
             throw new SynapException(ErrorCode.WRONG_PROTOCOL);
         }
         long at = start + position;
         long stop = Math.min(end, start + limits.inlineBytesMax() + 1);
-        while (at < stop && Memory.getByte(at) != '\n') {
+        while (at < stop && RawMemory.getByte(at) != '\n') {
             at++;
         }
         if (at == stop) {
@@ -221,11 +221,11 @@ public final class RespParser {
             position = (int) (at - start);
             return 0;
         }
-        long lineEnd = at > start && Memory.getByte(at - 1) == '\r' ? at - 1 : at;
-        if (!InlineSplitter.split(start, lineEnd, arguments)) {
+        long lineEnd = at > start && RawMemory.getByte(at - 1) == '\r' ? at - 1 : at;
+        if (!InlineCommandSplitter.split(start, lineEnd, arguments)) {
             throw malformed("unbalanced quotes in request");
         }
-        if (WebLine.isHttp(arguments)) {
+        if (CrossProtocolAttackDetector.isHttp(arguments)) {
             throw new SynapException(ErrorCode.WRONG_PROTOCOL);
         }
         state = State.BEGIN;

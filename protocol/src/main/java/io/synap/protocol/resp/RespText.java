@@ -1,6 +1,6 @@
 package io.synap.protocol.resp;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 
 /** Writes and reads numbers and words in RESP's format, in native memory. Thread-safe, no state. */
 public final class RespText {
@@ -29,7 +29,7 @@ public final class RespText {
     /** Writes a number in decimal and returns the address after it. */
     public static long putLong(long target, long value) {
         if (value >= 0 && value < 10) {
-            Memory.putByte(target, (byte) ('0' + value));
+            RawMemory.putByte(target, (byte) ('0' + value));
             return target + 1;
         }
         int length = length(value);
@@ -44,17 +44,17 @@ public final class RespText {
         if (rest <= -10) {
             putPair(at - 2, (int) -rest);
         } else {
-            Memory.putByte(at - 1, (byte) ('0' - rest));
+            RawMemory.putByte(at - 1, (byte) ('0' - rest));
         }
         if (value < 0) {
-            Memory.putByte(target, (byte) '-');
+            RawMemory.putByte(target, (byte) '-');
         }
         return target + length;
     }
 
     private static long putPair(long target, int pair) {
-        Memory.putByte(target, PAIRS[2 * pair]);
-        Memory.putByte(target + 1, PAIRS[2 * pair + 1]);
+        RawMemory.putByte(target, PAIRS[2 * pair]);
+        RawMemory.putByte(target + 1, PAIRS[2 * pair + 1]);
         return target;
     }
 
@@ -62,13 +62,13 @@ public final class RespText {
     public static long putAscii(long target, String text) {
         int length = text.length();
         for (int i = 0; i < length; i++) {
-            Memory.putByte(target + i, (byte) text.charAt(i));
+            RawMemory.putByte(target + i, (byte) text.charAt(i));
         }
         return target + length;
     }
 
     public static long putCrLf(long target) {
-        Memory.putShort(target, (short) ('\r' | '\n' << 8));
+        RawMemory.putShort(target, (short) ('\r' | '\n' << 8));
         return target + 2;
     }
 
@@ -80,17 +80,17 @@ public final class RespText {
         if (length == 0 || length > LONG_DIGITS_MAX) {
             return false;
         }
-        int i = Memory.getByte(address) == '-' ? 1 : 0;
+        int i = RawMemory.getByte(address) == '-' ? 1 : 0;
         if (i == length) {
             return false;
         }
-        int first = Memory.getByte(address + i);
+        int first = RawMemory.getByte(address + i);
         if (first == '0') {
             return length == 1;
         }
         long rest = 0;
         for (int at = i; at < length; at++) {
-            int digit = Memory.getByte(address + at) - '0';
+            int digit = RawMemory.getByte(address + at) - '0';
             if (digit < 0 || digit > 9 || rest < (Long.MIN_VALUE + digit) / 10) {
                 return false;
             }
@@ -101,10 +101,10 @@ public final class RespText {
 
     /** Parses an integer for which {@link #isLong} returned true. */
     public static long toLong(long address, int length) {
-        boolean negative = Memory.getByte(address) == '-';
+        boolean negative = RawMemory.getByte(address) == '-';
         long rest = 0;
         for (int at = negative ? 1 : 0; at < length; at++) {
-            rest = rest * 10 - (Memory.getByte(address + at) - '0');
+            rest = rest * 10 - (RawMemory.getByte(address + at) - '0');
         }
         return negative ? rest : -rest;
     }
@@ -115,7 +115,7 @@ public final class RespText {
             return false;
         }
         for (int i = 0; i < length; i++) {
-            if (upper(Memory.getByte(address + i)) != upper.charAt(i)) {
+            if (upper(RawMemory.getByte(address + i)) != upper.charAt(i)) {
                 return false;
             }
         }

@@ -1,7 +1,7 @@
 package io.synap.protocol.state;
 
 /**
- * A deterministic state, split into {@link io.synap.protocol.Slots#SHARDS} shards. Each shard counts the operations
+ * A deterministic state, split into {@link io.synap.protocol.HashSlots#SHARDS} shards. Each shard counts the operations
  * applied to it as its <em>sequence</em>. Thread-safe: it takes each shard's lock itself. While a shard is restored or
  * replayed, no other thread may use it.
  */

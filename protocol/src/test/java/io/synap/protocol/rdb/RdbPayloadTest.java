@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.protocol.rdb.Item.StreamId;
+import io.synap.protocol.rdb.RdbValueElement.StreamId;
 import java.io.ByteArrayInputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -21,27 +21,27 @@ final class RdbPayloadTest {
     private static final byte[] A = {'a'};
     private static final byte[] B = {'b'};
 
-    private static final List<Item> STREAM = List.of(
-            new Item.Event(new StreamId(1, 1), List.of(A, B)),
-            new Item.Event(new StreamId(-1, 0), List.of(B, A, A, new byte[200])),
-            new Item.Counters(new StreamId(-1, 7), 5, new StreamId(1, 0)),
-            new Item.Group(A, new StreamId(1, 1), -1),
-            new Item.Reader(A, B, 1000),
-            new Item.Pending(A, B, new StreamId(1, 1), 900, 3));
+    private static final List<RdbValueElement> STREAM = List.of(
+            new RdbValueElement.Event(new StreamId(1, 1), List.of(A, B)),
+            new RdbValueElement.Event(new StreamId(-1, 0), List.of(B, A, A, new byte[200])),
+            new RdbValueElement.Counters(new StreamId(-1, 7), 5, new StreamId(1, 0)),
+            new RdbValueElement.Group(A, new StreamId(1, 1), -1),
+            new RdbValueElement.Reader(A, B, 1000),
+            new RdbValueElement.Pending(A, B, new StreamId(1, 1), 900, 3));
 
-    private static List<Item> read(byte[] payload) {
-        List<Item> items = new ArrayList<>();
-        Payload.readValue(new ByteArrayInputStream(payload), payload.length, STRING_BYTES_MAX, items::add);
+    private static List<RdbValueElement> read(byte[] payload) {
+        List<RdbValueElement> items = new ArrayList<>();
+        RdbDumpPayload.readValue(new ByteArrayInputStream(payload), payload.length, STRING_BYTES_MAX, items::add);
         return items;
     }
 
     private static byte[] sealed(String hex) {
         RdbOutput out = new RdbOutput();
         out.writeBytes(HexFormat.of().parseHex(hex.replace(" ", "")));
-        return out.sealed(Payload.VERSION);
+        return out.sealed(RdbDumpPayload.VERSION);
     }
 
-    private static void assertItems(byte[] payload, Item... expected) {
+    private static void assertItems(byte[] payload, RdbValueElement... expected) {
         assertThat(read(payload)).usingRecursiveComparison().isEqualTo(List.of(expected));
     }
 
@@ -53,7 +53,7 @@ final class RdbPayloadTest {
 
     @Test
     void streamIsReadAsItWasWritten() {
-        assertItems(PayloadWriter.of(STREAM), STREAM.toArray(Item[]::new));
+        assertItems(DumpPayloadWriter.of(STREAM), STREAM.toArray(RdbValueElement[]::new));
     }
 
     @Test
@@ -61,25 +61,25 @@ final class RdbPayloadTest {
         // A hash in a ziplist, and a sorted set whose scores are texts.
         assertItems(
                 sealed("0d 12 12000000 0d000000 0200 00 01 61 03 c0 18fc ff"),
-                new Item.Field(A, "-1000".getBytes(ISO_8859_1), 0));
+                new RdbValueElement.Field(A, "-1000".getBytes(ISO_8859_1), 0));
         assertItems(
                 sealed("03 02 0161 03 312e35 0162 ff"),
-                new Item.Scored(A, 1.5),
-                new Item.Scored(B, Double.NEGATIVE_INFINITY));
+                new RdbValueElement.Scored(A, 1.5),
+                new RdbValueElement.Scored(B, Double.NEGATIVE_INFINITY));
     }
 
     @Test
     void valueOfAModuleIsSkippedByItsName() {
         assertItems(
                 sealed("07 81 bde72da2bb1eb400 02 02 05 0165 03 00000000 00"),
-                new Item.Unsupported("it has the type vectorset of a module"));
+                new RdbValueElement.Unsupported("it has the type vectorset of a module"));
     }
 
     @Test
     void largeStringIsSkipped() {
-        byte[] payload = PayloadWriter.of(List.of(new Item.Text(new byte[STRING_BYTES_MAX + 1])));
+        byte[] payload = DumpPayloadWriter.of(List.of(new RdbValueElement.Text(new byte[STRING_BYTES_MAX + 1])));
 
-        assertThat(read(payload).getFirst()).isEqualTo(new Item.Unsupported("it has a part of more than 1024 bytes"));
+        assertThat(read(payload).getFirst()).isEqualTo(new RdbValueElement.Unsupported("it has a part of more than 1024 bytes"));
     }
 
     @Test
@@ -91,7 +91,7 @@ final class RdbPayloadTest {
 
     @Test
     void everyCutAndEveryChangedBitIsRefused() {
-        byte[] payload = PayloadWriter.of(STREAM);
+        byte[] payload = DumpPayloadWriter.of(STREAM);
         for (int at = 0; at < payload.length; at++) {
             byte[] cut = Arrays.copyOf(payload, at);
             assertThatThrownBy(() -> read(cut)).isInstanceOf(RdbException.class);
@@ -99,14 +99,14 @@ final class RdbPayloadTest {
             for (int bit = 0; bit < 8; bit++) {
                 changed[at] = (byte) (payload[at] ^ (1 << bit));
                 assertThatThrownBy(() -> read(changed)).isInstanceOf(RdbException.class);
-                assertThat(Payload.isIntact(ByteBuffer.wrap(changed))).isFalse();
+                assertThat(RdbDumpPayload.isIntact(ByteBuffer.wrap(changed))).isFalse();
             }
         }
     }
 
     @Test
     void librariesAreReadAsTheyWereWritten() {
-        assertThat(Payload.libraries(Payload.ofLibraries(List.of(A, B)), STRING_BYTES_MAX))
+        assertThat(RdbDumpPayload.libraries(RdbDumpPayload.ofLibraries(List.of(A, B)), STRING_BYTES_MAX))
                 .containsExactly(A, B);
     }
 }

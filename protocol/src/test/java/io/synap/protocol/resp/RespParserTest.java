@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.io.ByteArrayOutputStream;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
@@ -122,10 +122,10 @@ class RespParserTest {
         try (Arena arena = Arena.ofConfined()) {
             long first = arena.allocate(64).address();
             long second = arena.allocate(64).address();
-            Memory.copy(bytes, 0, first, bytes.length);
+            RawMemory.copy(bytes, 0, first, bytes.length);
             long next = parser.parse(first, first + bytes.length);
             parser.hold();
-            Memory.copy(first, second, bytes.length);
+            RawMemory.copy(first, second, bytes.length);
             assertThat(parser.parse(second, second + bytes.length) - second).isEqualTo(next - first);
             assertThat(arguments(parser)).isEqualTo(List.of("set", "k", "a b"));
         }
@@ -159,7 +159,7 @@ class RespParserTest {
             try (Arena arena = Arena.ofConfined()) {
                 int length = end - begin;
                 long start = arena.allocate(Math.max(1, length)).address();
-                Memory.copy(bytes, begin, start, length);
+                RawMemory.copy(bytes, begin, start, length);
                 long at = start;
                 while (at < start + length) {
                     long next = parser.parse(at, start + length);

@@ -2,7 +2,7 @@ package io.synap.protocol.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -34,7 +34,7 @@ class RespTextTest {
         String expected = Long.toString(value);
         long end = RespText.putLong(buffer.address(), value);
         String written =
-                new String(Memory.toArray(buffer.address(), (int) (end - buffer.address())), StandardCharsets.US_ASCII);
+                new String(RawMemory.toArray(buffer.address(), (int) (end - buffer.address())), StandardCharsets.US_ASCII);
         assertThat(written).as("seed %d", SEED).isEqualTo(expected);
         assertThat(RespText.length(value)).isEqualTo(expected.length());
         assertThat(RespText.isLong(buffer.address(), expected.length())).isTrue();
@@ -60,7 +60,7 @@ class RespTextTest {
                 "99999999999999999999",
                 "184467440737095516160")) {
             byte[] text = other.getBytes(StandardCharsets.US_ASCII);
-            Memory.copy(text, 0, buffer.address(), text.length);
+            RawMemory.copy(text, 0, buffer.address(), text.length);
             assertThat(RespText.isLong(buffer.address(), text.length)).as(other).isFalse();
         }
     }

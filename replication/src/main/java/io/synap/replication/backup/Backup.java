@@ -1,17 +1,17 @@
 package io.synap.replication.backup;
 
 import io.synap.replication.DataDirectory;
-import io.synap.replication.Persistence;
+import io.synap.replication.NodePersistence;
 import io.synap.replication.consensus.RaftLogTail;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.History;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.log.LogFiles;
 import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.SegmentNames;
-import io.synap.replication.snapshot.Manifest;
+import io.synap.replication.snapshot.StorageManifest;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotInfo;
 import java.io.Closeable;
@@ -31,14 +31,14 @@ public final class Backup {
     private Backup() {}
 
     /** Backs up a running server. It takes a new snapshot first, and waits for it. */
-    public static BackupReport create(Persistence persistence, FileStore files, Path target) throws IOException {
+    public static BackupReport create(NodePersistence persistence, FileStore files, Path target) throws IOException {
         await(persistence.snapshots().snapshotNow());
         // Nothing is deleted between snapshots, so the files in the manifest stay.
         return await(persistence.snapshots().between(() -> copyRunning(persistence, files, target)));
     }
 
-    private static BackupReport copyRunning(Persistence persistence, FileStore files, Path target) throws IOException {
-        Manifest manifest = persistence.manifest().manifest();
+    private static BackupReport copyRunning(NodePersistence persistence, FileStore files, Path target) throws IOException {
+        StorageManifest manifest = persistence.manifest().manifest();
         SnapshotInfo newest = manifest.snapshots().getFirst();
         LogPosition end = persistence.log().storedSynced();
         List<Long> segments = persistence.log().segmentsFrom(newest.sequences());
@@ -46,7 +46,7 @@ public final class Backup {
             // The segment that starts at the snapshot is not durable yet.
             segments = List.of(end.segment());
         }
-        return new CopyJob(files, persistence.directory(), target)
+        return new BackupCopyJob(files, persistence.directory(), target)
                 .run(
                         manifest.withSnapshots(List.of(newest))
                                 .withSegmentAtLeast(end.segment())
@@ -64,15 +64,15 @@ public final class Backup {
     public static BackupReport create(Path directory, FileStore files, Path target, boolean withTail)
             throws IOException {
         try (Closeable _ = DataDirectory.lock(directory, files)) {
-            RepairPlan plan = CopyJob.examine(files, directory);
-            Manifest manifest = ManifestFile.read(files, directory)
+            RepairPlan plan = BackupCopyJob.examine(files, directory);
+            StorageManifest manifest = ManifestFile.read(files, directory)
                     .withSnapshots(plan.base().stream().toList())
                     .withSegmentAtLeast(plan.end().segment())
                     .copied();
             List<Long> segments = SegmentNames.list(files, directory).stream()
                     .filter(number -> number >= plan.firstSegment())
                     .toList();
-            CopyJob job = new CopyJob(files, directory, target);
+            BackupCopyJob job = new BackupCopyJob(files, directory, target);
             job.copy(manifest, segments, plan.end());
             if (!withTail) {
                 return job.finish(manifest);
@@ -87,7 +87,7 @@ public final class Backup {
     }
 
     /** The tail gets a history of its own, because the cluster can have committed other operations instead. */
-    private static Manifest appendTail(Path directory, FileStore files, Path target, Manifest copied, RepairPlan plan)
+    private static StorageManifest appendTail(Path directory, FileStore files, Path target, StorageManifest copied, RepairPlan plan)
             throws IOException {
         SecureRandom random = new SecureRandom();
         Clock clock = Clock.systemUTC();
@@ -108,7 +108,7 @@ public final class Backup {
                 var _ = log.append(record);
             });
         }
-        return copied.branched(history, plan.kept(), History.Cause.REPAIR, clock.millis())
+        return copied.branched(history, plan.kept(), ReplicationHistory.Cause.REPAIR, clock.millis())
                 .withSegmentAtLeast(log.storedEnd().segment())
                 .copied();
     }

@@ -3,10 +3,10 @@ package io.synap.replication.backup;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.History;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.log.SegmentNames;
-import io.synap.replication.snapshot.Manifest;
+import io.synap.replication.snapshot.StorageManifest;
 import io.synap.replication.snapshot.ManifestFile;
 import java.io.Closeable;
 import java.io.IOException;
@@ -25,14 +25,14 @@ public final class Restore {
      */
     public static BackupReport restore(
             Path backup, Path directory, FileStore files, Clock clock, RandomGenerator random) throws IOException {
-        RepairPlan content = CopyJob.examine(files, backup);
-        Manifest manifest = ManifestFile.read(files, backup);
-        Manifest restored =
-                manifest.branched(HistoryId.random(random), content.kept(), History.Cause.RESTORE, clock.millis());
+        RepairPlan content = BackupCopyJob.examine(files, backup);
+        StorageManifest manifest = ManifestFile.read(files, backup);
+        StorageManifest restored =
+                manifest.branched(HistoryId.random(random), content.kept(), ReplicationHistory.Cause.RESTORE, clock.millis());
         List<Long> segments = SegmentNames.list(files, backup);
         files.createDirectories(directory);
         try (Closeable _ = DataDirectory.lock(directory, files)) {
-            return new CopyJob(files, backup, directory).run(restored, segments, content.end());
+            return new BackupCopyJob(files, backup, directory).run(restored, segments, content.end());
         }
     }
 }

@@ -6,9 +6,9 @@ package io.synap.replication.clock;
  * @param stateMillis the time of the state
  * @param wallAheadMillis how far the member's wall clock is ahead of it
  * @param shownAheadMillis how far the clock that clients see is ahead of it
- * @param guessed whether the member has only its wall clock to tell how much time has passed before its start
+ * @param estimated whether the member has only its wall clock to tell how much time has passed before its start
  */
-public record ClusterTime(long stateMillis, long wallAheadMillis, long shownAheadMillis, boolean guessed) {
+public record ClusterTime(long stateMillis, long wallAheadMillis, long shownAheadMillis, boolean estimated) {
     /** The time of a member that has it from a leader. */
     public ClusterTime(long stateMillis, long wallAheadMillis, long shownAheadMillis) {
         this(stateMillis, wallAheadMillis, shownAheadMillis, false);

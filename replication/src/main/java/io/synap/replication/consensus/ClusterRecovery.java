@@ -1,14 +1,14 @@
 package io.synap.replication.consensus;
 
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.StateMachine;
-import io.synap.replication.Persistence;
+import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
-import io.synap.replication.clock.KeptTime;
-import io.synap.replication.copy.Following;
+import io.synap.replication.clock.PersistedClock;
+import io.synap.replication.copy.ReplicaOfState;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.TextFile;
-import io.synap.replication.history.History;
+import io.synap.replication.files.ChecksummedTextFile;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.RecordBuilder;
@@ -44,9 +44,9 @@ public final class ClusterRecovery implements Closeable {
      * @param newest when the folder received its last data
      * @param missingEntries how many committed entries the folder is known to lack; it can lack more
      */
-    public record Plan(List<Member> members, RaftLogTail.Summary tail, Instant newest, long missingEntries) {}
+    public record Plan(List<ClusterMember> members, RaftLogTail.Summary tail, Instant newest, long missingEntries) {}
 
-    private static final String TITLE = "synap-recovering 1\n";
+    private static final String HEADER = "synap-recovering 1\n";
 
     /** Begins the name of the folder that keeps the former Raft log. */
     private static final String FORMER = "consensus-former-";
@@ -56,7 +56,7 @@ public final class ClusterRecovery implements Closeable {
     private final StateMachine machine;
     private final Clock clock;
     private final RandomGenerator random;
-    private final Persistence data;
+    private final NodePersistence data;
     private final RaftGroupId next;
 
     /** Null if an interrupted recovery has moved the former Raft log already. */
@@ -74,17 +74,17 @@ public final class ClusterRecovery implements Closeable {
         this.machine = machine;
         this.clock = clock;
         this.random = random;
-        Fence.ensureNotFenced(files, directory);
-        RaftGroupId id = Consensus.idOf(files, directory);
-        Path marker = directory.resolve(Fence.RECOVERING);
+        RecoveryFence.ensureNotFenced(files, directory);
+        RaftGroupId id = RaftNode.clusterIdOf(files, directory);
+        Path marker = directory.resolve(RecoveryFence.RECOVERING);
         if (files.exists(marker)) {
             next = RaftGroupId.valueOf(UUID.fromString(
-                    TextFile.read(files, marker).substring(TITLE.length()).strip()));
-        } else if (id == null || Following.hasFollowed(files, directory)) {
+                    ChecksummedTextFile.read(files, marker).substring(HEADER.length()).strip()));
+        } else if (id == null || ReplicaOfState.hasFollowed(files, directory)) {
             throw new IOException(directory + " is not the folder of a voter, or was in a full sync. To use its data,"
                     + " restore a backup of it, and start that with cluster.keep_data");
         } else {
-            next = Fence.next(id, random);
+            next = RecoveryFence.next(id, random);
         }
         former = next.equals(id) ? null : id;
         PersistenceOptions options = new PersistenceOptions(
@@ -92,7 +92,7 @@ public final class ClusterRecovery implements Closeable {
                 new SnapshotOptions(Long.MAX_VALUE, 0, 0, 1),
                 Runtime.getRuntime().availableProcessors(),
                 true);
-        data = Persistence.open(directory, options, files, machine, clock, random);
+        data = NodePersistence.open(directory, options, files, machine, clock, random);
     }
 
     /**
@@ -101,42 +101,42 @@ public final class ClusterRecovery implements Closeable {
      * @param assumedDown the names of members that are not asked
      * @throws IOException if one of them runs: it can have a longer log, a quorum, or the recovered cluster
      */
-    public Plan plan(Group.@Nullable Tls tls, List<String> assumedDown) throws IOException {
+    public Plan plan(RaftGroupClient.@Nullable Tls tls, List<String> assumedDown) throws IOException {
         RaftLogTail.Summary tail =
                 RaftLogTail.read(files, directory, data.recovery().sequences(), _ -> {});
-        long time = IntStream.range(0, Slots.SHARDS).mapToLong(machine::time).reduce(tail.timeMillis(), Math::max);
+        long time = IntStream.range(0, HashSlots.SHARDS).mapToLong(machine::time).reduce(tail.timeMillis(), Math::max);
         Instant newest =
-                Instant.ofEpochMilli(time + KeptTime.read(files, directory).wallAheadMillis());
+                Instant.ofEpochMilli(time + PersistedClock.read(files, directory).wallAheadMillis());
         if (former == null) {
             return new Plan(List.of(), tail, newest, 0);
         }
-        List<Member> members = Consensus.storedMembers(directory, former);
-        if (members.isEmpty() && Place.FIRST.equals(Place.of(files, directory))) {
+        List<ClusterMember> members = RaftNode.storedMembers(directory, former);
+        if (members.isEmpty() && AppliedIndex.BOOTSTRAP.equals(AppliedIndex.read(files, directory))) {
             throw new IOException(directory + " was recovered already; start its server");
         }
-        Group group = new Group(members, tls);
-        for (Member each : members) {
+        RaftGroupClient group = new RaftGroupClient(members, tls);
+        for (ClusterMember each : members) {
             if (!assumedDown.contains(each.name()) && acceptsConnections(each)) {
                 ensureNoMember(group, each, former);
             }
         }
-        Roll roll = new Roll();
-        roll.read(files, Consensus.folder(directory, former));
-        return new Plan(members, tail, newest, Math.max(0, roll.highest() - tail.index()));
+        MatchIndexes matchIndexes = new MatchIndexes();
+        matchIndexes.read(files, RaftNode.folder(directory, former));
+        return new Plan(members, tail, newest, Math.max(0, matchIndexes.highest() - tail.index()));
     }
 
-    private static boolean acceptsConnections(Member member) {
+    private static boolean acceptsConnections(ClusterMember member) {
         try (Socket probe = new Socket()) {
             probe.connect(
                     new InetSocketAddress(member.host(), member.port()),
-                    Group.REPLY_TIME_MAX.toIntExact(TimeUnit.MILLISECONDS));
+                    RaftGroupClient.REPLY_TIME_MAX.toIntExact(TimeUnit.MILLISECONDS));
             return true;
         } catch (IOException down) {
             return false;
         }
     }
 
-    private static void ensureNoMember(Group group, Member member, RaftGroupId former) throws IOException {
+    private static void ensureNoMember(RaftGroupClient group, ClusterMember member, RaftGroupId former) throws IOException {
         Optional<RaftGroupId> id;
         try {
             id = group.clusterId(member);
@@ -147,8 +147,8 @@ public final class ClusterRecovery implements Closeable {
                             + member.name(),
                     silent);
         }
-        if (id.filter(each -> Fence.supersedes(each, former)).isPresent()) {
-            throw Fence.recoveredAt(member.name());
+        if (id.filter(each -> RecoveryFence.supersedes(each, former)).isPresent()) {
+            throw RecoveryFence.recoveredAt(member.name());
         }
         if (id.equals(Optional.of(former))) {
             throw new IOException("the member " + member.name() + " runs. If a majority can run, start it: that loses"
@@ -159,8 +159,8 @@ public final class ClusterRecovery implements Closeable {
     /** @param withTail whether the cluster gets the {@link RaftLogTail} */
     public void recover(boolean withTail) throws IOException {
         // First: with uncommitted operations, the folder must never return to the former cluster.
-        TextFile.write(files, directory, Fence.RECOVERING, TITLE + next.getUuid() + "\n");
-        Path raft = directory.resolve(Place.FOLDER);
+        ChecksummedTextFile.write(files, directory, RecoveryFence.RECOVERING, HEADER + next.getUuid() + "\n");
+        Path raft = directory.resolve(AppliedIndex.RAFT_DIRECTORY);
         if (former != null) {
             if (withTail) {
                 applyTail();
@@ -170,18 +170,18 @@ public final class ClusterRecovery implements Closeable {
             files.rename(raft, directory.resolve(FORMER + former.getUuid()));
             files.syncDirectory(directory);
         }
-        Place.FIRST.keep(files, directory);
+        AppliedIndex.BOOTSTRAP.write(files, directory);
         FileUtils.deleteFully(raft);
         try (RaftStorage storage = RaftStorage.newBuilder()
-                .setDirectory(Consensus.folder(directory, next).toFile())
+                .setDirectory(RaftNode.folder(directory, next).toFile())
                 .setOption(RaftStorage.StartupOption.FORMAT)
                 .setStorageFreeSpaceMin(SizeInBytes.ZERO)
                 .build()) {
             storage.initialize();
-            new EntryFolder(files, storage.getStorageDir().getCurrentDir().toPath(), System::nanoTime).sync();
+            new RaftDirectorySyncer(files, storage.getStorageDir().getCurrentDir().toPath(), System::nanoTime).sync();
         }
-        new Seat(files, directory, false, 0).taken();
-        files.delete(directory.resolve(Fence.RECOVERING));
+        new VoterPromotion(files, directory, false, 0).markPromoted();
+        files.delete(directory.resolve(RecoveryFence.RECOVERING));
         files.syncDirectory(directory);
     }
 
@@ -190,7 +190,7 @@ public final class ClusterRecovery implements Closeable {
         // The former cluster can have committed other operations instead, so its replicas share no history with the
         // tail.
         var _ = data.manifest()
-                .change(own -> own.branched(HistoryId.random(random), logged, History.Cause.REPAIR, clock.millis()));
+                .change(own -> own.branched(HistoryId.random(random), logged, ReplicationHistory.Cause.REPAIR, clock.millis()));
         var _ = RaftLogTail.read(files, directory, logged, record -> {
             replay(record);
             data.log().awaitCapacity(record.bytes());

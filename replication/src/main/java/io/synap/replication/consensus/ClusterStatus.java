@@ -21,7 +21,7 @@ import org.apache.ratis.protocol.GroupInfoReply;
  * @param leader the name of the leader; empty if none is known
  * @param term the highest known Raft term
  */
-public record ClusterStatus(String leader, long term, List<State> members) {
+public record ClusterStatus(String leader, long term, List<MemberProgress> members) {
     /** What a member does in its cluster. */
     public enum Role {
         LEADER,
@@ -36,50 +36,50 @@ public record ClusterStatus(String leader, long term, List<State> members) {
     /**
      * One of the members.
      *
-     * @param answers whether it has answered the server that asks, or the leader during the last seconds
-     * @param behind how many committed entries it has not applied; -1 if that is not known
+     * @param reachable whether it has answered the server that asks, or the leader during the last seconds
+     * @param lag how many committed entries it has not applied; -1 if that is not known
      * @param silentMillis for how long it has not answered the leader; 0 if that is not known
      */
-    public record State(Member member, Role role, boolean answers, long behind, long silentMillis) {}
+    public record MemberProgress(ClusterMember member, Role role, boolean reachable, long lag, long silentMillis) {}
 
     private static final long LEADER_SILENT_MILLIS_MAX = 3_000;
     /** The longest election timeout: a new leader begins as if all members had answered so long ago. */
     private static final long MEMBER_SILENT_MILLIS_MAX = 2_000;
 
     /** The member with this name. */
-    public Optional<State> member(String name) {
+    public Optional<MemberProgress> member(String name) {
         return members.stream()
                 .filter(each -> each.member().name().equals(name))
                 .findFirst();
     }
 
     /** The members that vote. */
-    public List<Member> voters() {
+    public List<ClusterMember> voters() {
         return members.stream()
                 .filter(each -> each.role() == Role.LEADER || each.role() == Role.VOTER)
-                .map(State::member)
+                .map(MemberProgress::member)
                 .toList();
     }
 
     /** The voters without one. */
-    public List<Member> without(String name) {
+    public List<ClusterMember> without(String name) {
         return voters().stream().filter(each -> !each.name().equals(name)).toList();
     }
 
     /** The same status with these spares after the members. */
-    public ClusterStatus with(List<Spare> spares) {
+    public ClusterStatus with(List<SpareStatus> spares) {
         return new ClusterStatus(
                 leader,
                 term,
-                Stream.concat(members.stream(), spares.stream().map(Spare::state))
+                Stream.concat(members.stream(), spares.stream().map(SpareStatus::state))
                         .toList());
     }
 
     /** The candidates for a leadership transfer, the most up-to-date first. */
     public List<String> successors() {
         return members.stream()
-                .filter(each -> each.role() == Role.VOTER && each.answers())
-                .sorted(Comparator.comparingLong(State::behind))
+                .filter(each -> each.role() == Role.VOTER && each.reachable())
+                .sorted(Comparator.comparingLong(MemberProgress::lag))
                 .map(each -> each.member().name())
                 .toList();
     }
@@ -88,32 +88,32 @@ public record ClusterStatus(String leader, long term, List<State> members) {
     static ClusterStatus of(Collection<GroupInfoReply> replies) {
         // A partitioned leader can still believe that it leads.
         GroupInfoReply best = replies.stream()
-                .max(Comparator.comparing(ClusterStatus::leads).thenComparingLong(ClusterStatus::termOf))
+                .max(Comparator.comparing(ClusterStatus::isLeader).thenComparingLong(ClusterStatus::termOf))
                 .orElseThrow();
-        long agreed = replies.stream()
+        long commitIndex = replies.stream()
                 .flatMap(each -> each.getCommitInfos().stream())
                 .mapToLong(CommitInfoProto::getCommitIndex)
                 .max()
                 .orElse(-1);
         RaftConfigurationProto members = best.getConf().orElseGet(RaftConfigurationProto::getDefaultInstance);
         String leader = leader(best.getRoleInfoProto());
-        List<State> states = new ArrayList<>();
+        List<MemberProgress> states = new ArrayList<>();
         for (RaftPeerProto each : members.getPeersList()) {
-            Role role = Member.name(each).equals(leader) ? Role.LEADER : Role.VOTER;
-            states.add(state(each, role, best, replies, agreed));
+            Role role = ClusterMember.name(each).equals(leader) ? Role.LEADER : Role.VOTER;
+            states.add(state(each, role, best, replies, commitIndex));
         }
         for (RaftPeerProto each : members.getListenersList()) {
-            states.add(state(each, Role.LEARNER, best, replies, agreed));
+            states.add(state(each, Role.LEARNER, best, replies, commitIndex));
         }
         states.sort(Comparator.comparing(each -> each.member().name()));
         return new ClusterStatus(leader, termOf(best), List.copyOf(states));
     }
 
-    private static State state(
-            RaftPeerProto peer, Role role, GroupInfoReply best, Collection<GroupInfoReply> replies, long agreed) {
-        String name = Member.name(peer);
+    private static MemberProgress state(
+            RaftPeerProto peer, Role role, GroupInfoReply best, Collection<GroupInfoReply> replies, long commitIndex) {
+        String name = ClusterMember.name(peer);
         OptionalLong silent = best.getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-                .filter(each -> Member.name(each.getId()).equals(name))
+                .filter(each -> ClusterMember.name(each.getId()).equals(name))
                 .mapToLong(ServerRpcProto::getLastRpcElapsedTimeMs)
                 .min();
         boolean heard = silent.orElse(Long.MAX_VALUE) < MEMBER_SILENT_MILLIS_MAX;
@@ -122,33 +122,33 @@ public record ClusterStatus(String leader, long term, List<State> members) {
                 .mapToLong(each -> each.getLogInfoProto().getApplied().getIndex())
                 .findFirst();
         OptionalLong confirmed = best.getCommitInfos().stream()
-                .filter(each -> Member.name(each.getServer()).equals(name))
+                .filter(each -> ClusterMember.name(each.getServer()).equals(name))
                 .mapToLong(CommitInfoProto::getCommitIndex)
                 .findFirst();
         long reached = applied.orElse(confirmed.orElse(-1));
-        return new State(
-                new Member(name, peer.getAddress()),
+        return new MemberProgress(
+                new ClusterMember(name, peer.getAddress()),
                 role,
                 heard || applied.isPresent(),
-                reached < 0 ? -1 : Math.max(0, agreed - reached),
+                reached < 0 ? -1 : Math.max(0, commitIndex - reached),
                 silent.orElse(0));
     }
 
     private static String leader(RoleInfoProto role) {
         if (role.getRole() == RaftPeerRole.LEADER) {
-            return Member.name(role.getSelf());
+            return ClusterMember.name(role.getSelf());
         }
         ServerRpcProto followed = role.getFollowerInfo().getLeaderInfo();
         return followed.hasId() && followed.getLastRpcElapsedTimeMs() < LEADER_SILENT_MILLIS_MAX
-                ? Member.name(followed.getId())
+                ? ClusterMember.name(followed.getId())
                 : "";
     }
 
     private static boolean isOf(GroupInfoReply reply, String name) {
-        return Member.name(reply.getRoleInfoProto().getSelf()).equals(name);
+        return ClusterMember.name(reply.getRoleInfoProto().getSelf()).equals(name);
     }
 
-    private static boolean leads(GroupInfoReply reply) {
+    private static boolean isLeader(GroupInfoReply reply) {
         return reply.getRoleInfoProto().getRole() == RaftPeerRole.LEADER;
     }
 

@@ -1,10 +1,10 @@
 package io.synap.replication.consensus;
 
-import io.synap.replication.copy.Following;
-import io.synap.replication.damage.DamagedException;
+import io.synap.replication.copy.ReplicaOfState;
+import io.synap.replication.damage.CorruptDataException;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.AgreedEntries;
+import io.synap.replication.log.CommittedEntryApplier;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogOptions;
 import java.io.IOException;
@@ -48,13 +48,13 @@ public final class RaftLogTail {
     public static final LogOptions LOG_OPTIONS =
             new LogOptions(FsyncPolicy.OS, 1 << 20, 64 << 10, 2, 64 << 20, 64 << 20, 1_000);
 
-    private final AgreedEntries entries;
-    private final AgreedEntries.RecordSink sink;
+    private final CommittedEntryApplier entries;
+    private final CommittedEntryApplier.RecordSink sink;
     private long term;
     private long index = -1;
     private long operations;
 
-    private RaftLogTail(AgreedEntries entries, AgreedEntries.RecordSink sink) {
+    private RaftLogTail(CommittedEntryApplier entries, CommittedEntryApplier.RecordSink sink) {
         this.entries = entries;
         this.sink = sink;
     }
@@ -64,31 +64,31 @@ public final class RaftLogTail {
      *
      * @param logged the sequences that the operation log has
      */
-    public static Summary read(FileStore files, Path directory, SequenceVector logged, AgreedEntries.RecordSink sink)
+    public static Summary read(FileStore files, Path directory, SequenceVector logged, CommittedEntryApplier.RecordSink sink)
             throws IOException {
-        try (AgreedEntries entries = new AgreedEntries(logged)) {
+        try (CommittedEntryApplier entries = new CommittedEntryApplier(logged)) {
             RaftLogTail tail = new RaftLogTail(entries, sink);
             String damage = "";
             try {
                 // During a full sync the data comes from another member, and the Raft log is outdated.
-                if (files.exists(directory.resolve(Place.FOLDER)) && !Following.hasFollowed(files, directory)) {
-                    tail.readAfter(Place.of(files, directory), directory, logged);
+                if (files.exists(directory.resolve(AppliedIndex.RAFT_DIRECTORY)) && !ReplicaOfState.hasFollowed(files, directory)) {
+                    tail.readAfter(AppliedIndex.read(files, directory), directory, logged);
                 }
-            } catch (DamagedException damaged) {
+            } catch (CorruptDataException damaged) {
                 damage = damaged.describe();
             }
             return new Summary(tail.term, tail.index, tail.operations, entries.time(), damage);
         }
     }
 
-    private void readAfter(@Nullable Place applied, Path directory, SequenceVector logged) throws IOException {
-        Place place = applied == null ? new Place(0, -1, 0, 0, SequenceVector.ZERO) : applied;
-        term = place.term();
-        index = place.index();
-        place.ensureLogged(logged, directory);
-        entries.continueAfter(place.executed(), place.number(), place.sequences());
-        for (Path file : EntryFile.after(directory.resolve(Place.FOLDER), index)) {
-            EntryFile.read(file, entry -> take(file, entry));
+    private void readAfter(@Nullable AppliedIndex applied, Path directory, SequenceVector logged) throws IOException {
+        AppliedIndex appliedIndex = applied == null ? new AppliedIndex(0, -1, 0, 0, SequenceVector.ZERO) : applied;
+        term = appliedIndex.term();
+        index = appliedIndex.index();
+        appliedIndex.ensureLogged(logged, directory);
+        entries.continueAfter(appliedIndex.executedTerm(), appliedIndex.number(), appliedIndex.sequences());
+        for (Path file : RaftLogSegment.after(directory.resolve(AppliedIndex.RAFT_DIRECTORY), index)) {
+            RaftLogSegment.read(file, entry -> take(file, entry));
         }
     }
 
@@ -98,7 +98,7 @@ public final class RaftLogTail {
             return;
         }
         if (entry.getIndex() != index + 1) {
-            throw new DamagedException(file, 0, "entry " + (index + 1) + " is missing");
+            throw new CorruptDataException(file, 0, "entry " + (index + 1) + " is missing");
         }
         if (entry.hasStateMachineLogEntry()
                 && entries.accept(

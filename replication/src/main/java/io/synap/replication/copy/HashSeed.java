@@ -1,8 +1,8 @@
 package io.synap.replication.copy;
 
-import io.synap.replication.damage.DamagedException;
+import io.synap.replication.damage.CorruptDataException;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.TextFile;
+import io.synap.replication.files.ChecksummedTextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.random.RandomGenerator;
@@ -18,19 +18,19 @@ public final class HashSeed {
     static final String NAME = "HASH_SEED";
 
     private static final Logger LOG = LoggerFactory.getLogger(HashSeed.class);
-    private static final String TITLE = "synap-hash-seed 1";
+    private static final String HEADER = "synap-hash-seed 1";
 
     private HashSeed() {}
 
     /** The stored seed of a directory, or a random one if there is none yet. */
     public static long of(FileStore files, Path directory, RandomGenerator random) throws IOException {
-        for (Path folder : new Path[] {directory.resolve(IncomingCopy.FOLDER), directory}) {
+        for (Path folder : new Path[] {directory.resolve(FullSyncReceiver.FOLDER), directory}) {
             Path path = folder.resolve(NAME);
-            if (files.exists(path) && (folder.equals(directory) || IncomingCopy.isComplete(files, directory))) {
+            if (files.exists(path) && (folder.equals(directory) || FullSyncReceiver.isComplete(files, directory))) {
                 try {
-                    String[] lines = TextFile.read(files, path).split("\n", -1);
+                    String[] lines = ChecksummedTextFile.read(files, path).split("\n", -1);
                     return Long.parseUnsignedLong(lines[1], 16);
-                } catch (DamagedException | IllegalArgumentException | IndexOutOfBoundsException damaged) {
+                } catch (CorruptDataException | IllegalArgumentException | IndexOutOfBoundsException damaged) {
                     LOG.warn("{} is damaged, so scans start again: {}", path, damaged.getMessage());
                 }
             }
@@ -39,18 +39,18 @@ public final class HashSeed {
     }
 
     /** Stores the seed, unless the directory has it. */
-    public static void keep(FileStore files, Path directory, long seed) throws IOException {
-        String lines = TITLE + "\n" + Long.toHexString(seed) + "\n";
+    public static void write(FileStore files, Path directory, long seed) throws IOException {
+        String lines = HEADER + "\n" + Long.toHexString(seed) + "\n";
         Path path = directory.resolve(NAME);
         if (!files.exists(path) || !isSame(files, path, lines)) {
-            TextFile.write(files, directory, NAME, lines);
+            ChecksummedTextFile.write(files, directory, NAME, lines);
         }
     }
 
     private static boolean isSame(FileStore files, Path path, String lines) throws IOException {
         try {
-            return TextFile.read(files, path).equals(lines);
-        } catch (DamagedException damaged) {
+            return ChecksummedTextFile.read(files, path).equals(lines);
+        } catch (CorruptDataException damaged) {
             LOG.debug("{} is written again", path, damaged);
             return false;
         }

@@ -1,6 +1,6 @@
 package io.synap.replication.files;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
@@ -18,7 +18,7 @@ public final class Checksum {
     /** The window is the memory that contains most ranges; it may be empty. */
     public Checksum(long base, long bytes) {
         this.base = base;
-        this.window = Memory.segment(base, Math.min(bytes, PIECE_BYTES)).asByteBuffer();
+        this.window = RawMemory.segment(base, Math.min(bytes, PIECE_BYTES)).asByteBuffer();
     }
 
     public int of(long address, long length) {
@@ -30,7 +30,7 @@ public final class Checksum {
         } else {
             for (long done = 0; done < length; done += PIECE_BYTES) {
                 long piece = Math.min(PIECE_BYTES, length - done);
-                crc.update(Memory.segment(address + done, piece).asByteBuffer());
+                crc.update(RawMemory.segment(address + done, piece).asByteBuffer());
             }
         }
         return (int) crc.getValue();

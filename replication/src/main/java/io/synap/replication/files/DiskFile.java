@@ -1,6 +1,6 @@
 package io.synap.replication.files;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -78,6 +78,6 @@ final class DiskFile implements StoredFile {
     }
 
     private static ByteBuffer buffer(long address, long length) {
-        return Memory.segment(address, length).asByteBuffer();
+        return RawMemory.segment(address, length).asByteBuffer();
     }
 }

@@ -57,7 +57,7 @@ public interface FileStore {
      * Takes an exclusive lock on a file, which is created if necessary, and on its directory. The lock is held until it
      * is closed or the process ends. Deleting the file does not release it.
      *
-     * @throws InUseException if another process, or this one, already holds the lock
+     * @throws FileLockedException if another process, or this one, already holds the lock
      */
     Closeable lock(Path file) throws IOException;
 }

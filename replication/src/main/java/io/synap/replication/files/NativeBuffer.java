@@ -1,6 +1,6 @@
 package io.synap.replication.files;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeHeap;
 
 /** A growable range of native memory, initially zero. Confined to one thread at a time. */
@@ -34,7 +34,7 @@ public final class NativeBuffer implements AutoCloseable {
             return;
         }
         long larger = NativeHeap.allocate(wanted);
-        Memory.copy(address, larger, keep);
+        RawMemory.copy(address, larger, keep);
         NativeHeap.free(address);
         address = larger;
         bytes = wanted;

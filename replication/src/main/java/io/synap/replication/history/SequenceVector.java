@@ -1,7 +1,7 @@
 package io.synap.replication.history;
 
-import io.synap.protocol.Slots;
-import io.synap.protocol.operation.Numbering;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.state.StateMachine;
 import java.util.Arrays;
 import java.util.function.LongBinaryOperator;
@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 
 /** One sequence for each shard: a position in a history. Immutable. */
 public final class SequenceVector {
-    public static final SequenceVector ZERO = new SequenceVector(new long[Slots.SHARDS]);
+    public static final SequenceVector ZERO = new SequenceVector(new long[HashSlots.SHARDS]);
 
     private final long[] sequences;
 
@@ -18,7 +18,7 @@ public final class SequenceVector {
     }
 
     public static SequenceVector of(long[] sequences) {
-        if (sequences.length != Slots.SHARDS) {
+        if (sequences.length != HashSlots.SHARDS) {
             throw new IllegalArgumentException("the number of sequences differs from the number of shards");
         }
         return new SequenceVector(sequences.clone());
@@ -39,14 +39,14 @@ public final class SequenceVector {
 
     /** What a machine has applied. It does not wait for shards that are held for long. */
     public static SequenceVector applied(StateMachine machine) {
-        long[] sequences = new long[Slots.SHARDS];
+        long[] sequences = new long[HashSlots.SHARDS];
         Arrays.setAll(sequences, machine::appliedSequence);
         return new SequenceVector(sequences);
     }
 
     /** The number of operations up to this position in all shards. */
     public long total() {
-        return Arrays.stream(sequences).map(Numbering::count).sum();
+        return Arrays.stream(sequences).map(EpochSequenceNumbers::count).sum();
     }
 
     /** Whether this position is not after the other one in any shard. */

@@ -17,8 +17,8 @@ public sealed interface LogEnding {
     /**
      * The log becomes invalid in a part that was not synced yet. The rest is dropped, as is normal after a power cut.
      */
-    record Torn(LogDamage damage) implements LogEnding {}
+    record Torn(LogCorruption damage) implements LogEnding {}
 
     /** The log becomes invalid in a part that was synced: acknowledged operations may be unreadable. */
-    record Broken(LogDamage damage) implements LogEnding {}
+    record Broken(LogCorruption damage) implements LogEnding {}
 }

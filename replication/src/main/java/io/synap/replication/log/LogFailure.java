@@ -12,7 +12,7 @@ final class LogFailure {
     // Guarded by this.
     private final List<Consumer<Throwable>> listeners = new ArrayList<>();
 
-    boolean happened() {
+    boolean isSet() {
         return cause != null;
     }
 
@@ -22,7 +22,7 @@ final class LogFailure {
     }
 
     /** Sets the failure; later failures are ignored. */
-    void happen(Throwable failure) {
+    void set(Throwable failure) {
         List<Consumer<Throwable>> toTell;
         synchronized (this) {
             if (cause != null) {

@@ -1,6 +1,6 @@
 package io.synap.replication.log;
 
-import io.synap.replication.damage.DamagedException;
+import io.synap.replication.damage.CorruptDataException;
 import io.synap.replication.files.FileCopy;
 import io.synap.replication.files.FileErrors;
 import io.synap.replication.files.FileStore;
@@ -32,7 +32,7 @@ public final class LogFiles {
                     long[] start = RecordFormat.sequences(reader.record());
                     starts.add(new LiveSegment(number, SequenceVector.of(start)));
                 }
-            } catch (DamagedException ignored) {
+            } catch (CorruptDataException ignored) {
                 // The scan reports this if it reaches the segment.
             }
         }
@@ -103,7 +103,7 @@ public final class LogFiles {
      * after a failed fsync the system marks pages as written although they never reached the disk, so reading still
      * returns them, and another fsync of the same file proves nothing.
      */
-    public static void secure(FileStore files, Path directory, LogScan scan) throws IOException {
+    public static void makeDurable(FileStore files, Path directory, LogScanResult scan) throws IOException {
         if (scan.ending() instanceof LogEnding.Closed) {
             return;
         }
@@ -148,7 +148,7 @@ public final class LogFiles {
                 outcome = reader.next();
             }
             if (outcome != SegmentReader.Outcome.END) {
-                throw new DamagedException(
+                throw new CorruptDataException(
                         copy,
                         reader.offset(),
                         "%d bytes were readable before, but no longer all of them".formatted(bytes));

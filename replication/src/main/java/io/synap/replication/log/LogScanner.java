@@ -1,9 +1,9 @@
 package io.synap.replication.log;
 
-import io.synap.protocol.Slots;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.replication.damage.DamagedException;
+import io.synap.replication.damage.CorruptDataException;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
@@ -27,7 +27,7 @@ public final class LogScanner {
 
     private final List<LiveSegment> segments = new ArrayList<>();
     private final Set<HistoryId> histories = new LinkedHashSet<>();
-    private long[] sequences = new long[Slots.SHARDS];
+    private long[] sequences = new long[HashSlots.SHARDS];
     private LogPosition known = LogPosition.START;
     private LogPosition end = LogPosition.START;
     private boolean closed;
@@ -40,7 +40,7 @@ public final class LogScanner {
     }
 
     /** Scans segments; their numbers must be ascending. */
-    public LogScan scan(List<Long> numbers) throws IOException {
+    public LogScanResult scan(List<Long> numbers) throws IOException {
         LogEnding ending = null;
         for (int i = 0; i < numbers.size() && ending == null; i++) {
             long number = numbers.get(i);
@@ -53,7 +53,7 @@ public final class LogScanner {
         if (ending == null) {
             ending = end();
         }
-        return new LogScan(
+        return new LogScanResult(
                 List.copyOf(segments),
                 known,
                 end,
@@ -71,7 +71,7 @@ public final class LogScanner {
     }
 
     private LogEnding missing(long number, List<Long> behind) throws IOException {
-        DamageSurvey survey = new DamageSurvey(files, directory, known, sequences);
+        LogCorruptionScanner survey = new LogCorruptionScanner(files, directory, known, sequences);
         survey.surveySegments(behind);
         return survey.broken(
                 SegmentNames.path(directory, number), new LogPosition(number, 0), "the segment is missing");
@@ -97,8 +97,8 @@ public final class LogScanner {
                 }
             }
             return wrong == null && outcome == SegmentReader.Outcome.INVALID ? invalid(reader, behind) : wrong;
-        } catch (DamagedException e) {
-            DamageSurvey survey = new DamageSurvey(files, directory, known, sequences);
+        } catch (CorruptDataException e) {
+            LogCorruptionScanner survey = new LogCorruptionScanner(files, directory, known, sequences);
             survey.surveySegments(behind);
             return survey.broken(e.file(), new LogPosition(number, 0), e.what());
         }
@@ -106,7 +106,7 @@ public final class LogScanner {
 
     private LogEnding invalid(SegmentReader reader, List<Long> behind) throws IOException {
         LogPosition position = reader.position();
-        DamageSurvey survey = new DamageSurvey(files, directory, known, sequences);
+        LogCorruptionScanner survey = new LogCorruptionScanner(files, directory, known, sequences);
         survey.surveyRest(reader);
         survey.surveySegments(behind);
         return survey.verdict(reader.path(), position, "the checksum of the record does not match");
@@ -114,7 +114,7 @@ public final class LogScanner {
 
     private LogEnding wrong(SegmentReader reader, List<Long> behind, String what) throws IOException {
         LogPosition position = reader.position();
-        DamageSurvey survey = new DamageSurvey(files, directory, known, sequences);
+        LogCorruptionScanner survey = new LogCorruptionScanner(files, directory, known, sequences);
         survey.surveyRest(reader);
         survey.surveySegments(behind);
         return survey.broken(reader.path(), position, what);
@@ -141,7 +141,7 @@ public final class LogScanner {
     /** Operations between two segments are missing. They were lost in a crash, or files were deleted. */
     private LogEnding gap(SegmentReader reader, List<Long> behind, long[] start, LogPosition synced)
             throws IOException {
-        DamageSurvey survey = new DamageSurvey(files, directory, synced.isAfter(known) ? synced : known, sequences);
+        LogCorruptionScanner survey = new LogCorruptionScanner(files, directory, synced.isAfter(known) ? synced : known, sequences);
         survey.surveyRest(reader);
         survey.surveySegments(behind);
         String what = "operations between this segment and the next one are missing";
@@ -189,7 +189,7 @@ public final class LogScanner {
         long time = RecordFormat.time(record);
         long at = record + RecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
-            long part = Memory.getLong(at);
+            long part = RawMemory.getLong(at);
             int shard = RecordFormat.shard(part);
             long sequence = RecordFormat.sequence(part);
             long operation = at + RecordFormat.PART_BYTES;
@@ -221,7 +221,7 @@ public final class LogScanner {
                     + (long) EncodedOperation.keyLength(operation)
                     + EncodedOperation.valueLength(operation);
             if (bytes > end - operation
-                    || RecordFormat.shard(Memory.getLong(at)) >= Slots.SHARDS
+                    || RecordFormat.shard(RawMemory.getLong(at)) >= HashSlots.SHARDS
                     || !EncodedOperation.isWellFormed(operation, bytes)) {
                 return false;
             }

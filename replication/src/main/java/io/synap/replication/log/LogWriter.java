@@ -1,7 +1,7 @@
 package io.synap.replication.log;
 
-import io.synap.protocol.Slots;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.replication.files.Checksum;
 import java.io.IOException;
@@ -12,8 +12,8 @@ final class LogWriter {
     /** Large enough that system calls cost little, and small enough that the data is still in the CPU cache. */
     private static final long BATCH_BYTES_MAX = 512 << 10;
 
-    private final LogInput input;
-    private final LogRing ring;
+    private final LogAppendBuffer input;
+    private final LogRingBuffer ring;
     private final SegmentChain chain;
     private final Clock clock;
     private final Checksum checksum;
@@ -21,7 +21,7 @@ final class LogWriter {
 
     private long batchStart;
 
-    LogWriter(LogInput input, SegmentChain chain, Clock clock, long[] sequences) {
+    LogWriter(LogAppendBuffer input, SegmentChain chain, Clock clock, long[] sequences) {
         this.input = input;
         this.ring = input.ring;
         this.chain = chain;
@@ -51,10 +51,10 @@ final class LogWriter {
             if (position - batchStart >= BATCH_BYTES_MAX || ring.beginsLap(batchStart, position)) {
                 flush(position);
             }
-            if ((word & LogRing.STUB) == LogRing.STUB) {
+            if ((word & LogRingBuffer.STUB) == LogRingBuffer.STUB) {
                 flush(position);
                 writeExternal(ring.address(position));
-                position += LogRing.STUB_BYTES;
+                position += LogRingBuffer.STUB_BYTES;
                 ring.consume(position);
                 batchStart = position;
             } else {
@@ -91,8 +91,8 @@ final class LogWriter {
     }
 
     private void writeExternal(long stub) throws IOException {
-        long record = Memory.getLong(stub + 8);
-        long length = Memory.getLong(stub + 16);
+        long record = RawMemory.getLong(stub + 8);
+        long length = RawMemory.getLong(stub + 16);
         if (!chain.fits(0, length)) {
             roll();
         }
@@ -107,11 +107,11 @@ final class LogWriter {
         int count = RecordFormat.partCount(record);
         long at = record + RecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
-            long part = Memory.getLong(at);
+            long part = RawMemory.getLong(at);
             int shard = RecordFormat.shard(part);
             long sequence = RecordFormat.sequence(part);
             long operation = at + RecordFormat.PART_BYTES;
-            if (shard >= Slots.SHARDS || sequence != EncodedOperation.sequenceAfter(sequences[shard], operation)) {
+            if (shard >= HashSlots.SHARDS || sequence != EncodedOperation.sequenceAfter(sequences[shard], operation)) {
                 throw new IllegalStateException(
                         "shard %d: sequence %d does not follow the last one appended".formatted(shard, sequence));
             }

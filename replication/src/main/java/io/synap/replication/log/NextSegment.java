@@ -23,7 +23,7 @@ final class NextSegment {
 
     private long number;
     private long triedNanos;
-    private boolean lacksRoom;
+    private boolean lacksSpace;
     private CompletableFuture<PreparedSegment> segment = new CompletableFuture<>();
 
     NextSegment(SegmentPreparer preparer, BooleanSupplier stopped) {
@@ -38,14 +38,14 @@ final class NextSegment {
     }
 
     /** Whether the last attempt failed because there was no disk space. */
-    boolean lacksRoom() {
+    boolean lacksSpace() {
         if (segment.isDone()) {
-            lacksRoom = segment.isCompletedExceptionally() && FileErrors.isFull(segment.exceptionNow());
-            if (lacksRoom && System.nanoTime() - triedNanos >= RETRY_NANOS) {
+            lacksSpace = segment.isCompletedExceptionally() && FileErrors.isFull(segment.exceptionNow());
+            if (lacksSpace && System.nanoTime() - triedNanos >= RETRY_NANOS) {
                 prepare(number);
             }
         }
-        return lacksRoom;
+        return lacksSpace;
     }
 
     /**
@@ -62,7 +62,7 @@ final class NextSegment {
                 Thread.currentThread().interrupt();
                 throw new InterruptedIOException("interrupted while waiting for the next segment");
             } catch (ExecutionException e) {
-                if (!lacksRoom() || stopped.getAsBoolean()) {
+                if (!lacksSpace() || stopped.getAsBoolean()) {
                     throw new IOException("the next segment could not be prepared", e.getCause());
                 }
                 onLackOfRoom.run();

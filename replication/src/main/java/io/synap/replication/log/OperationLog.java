@@ -25,18 +25,18 @@ import org.jspecify.annotations.Nullable;
  * syncing and is not stored. After a failed write or fsync the log stays failed: nothing more counts as synced, because
  * the state on disk is unknown.
  */
-public final class OperationLog implements Journal, AutoCloseable {
+public final class OperationLog implements WriteAheadLog, AutoCloseable {
     /** A disk that takes this long for one write or fsync is reported. */
     public static final long STALLED_SECONDS = 5;
 
-    private static final long DOZE_NANOS = 1_000_000;
-    private static final int DOZES_BEFORE_PARKING = 64;
+    private static final long SHORT_PARK_NANOS = 1_000_000;
+    private static final int SHORT_PARKS_MAX = 64;
     private static final long IDLE_NANOS = 1_000_000_000;
-    private static final long SYNC_LOOK_NANOS = 100_000;
+    private static final long SYNC_POLL_NANOS = 100_000;
 
     // Immutable. The ring is visible to tests that stop an append half-way.
-    final LogRing ring;
-    private final LogInput input;
+    final LogRingBuffer ring;
+    private final LogAppendBuffer input;
     private final LogOptions options;
     private final SegmentChain chain;
     private final LogWriter writer;
@@ -44,9 +44,9 @@ public final class OperationLog implements Journal, AutoCloseable {
     private final Thread writerThread;
     private final Thread syncerThread;
     private final LogFailure failure = new LogFailure();
-    private final SyncedPart synced;
-    private final ReadablePart readable;
-    private final LogHolds holds = new LogHolds(Long.MAX_VALUE);
+    private final FsyncWatermark synced;
+    private final ReadableWatermark readable;
+    private final LogRetentionHolds holds = new LogRetentionHolds(Long.MAX_VALUE);
 
     // Written by any thread.
     volatile boolean syncWanted;
@@ -59,16 +59,16 @@ public final class OperationLog implements Journal, AutoCloseable {
     OperationLog(LogOptions options, SegmentChain chain, long[] sequences, Clock clock) {
         this.options = options;
         this.chain = chain;
-        this.input = new LogInput(options, failure);
+        this.input = new LogAppendBuffer(options, failure);
         this.ring = input.ring;
-        this.readable = new ReadablePart(chain, options.fsync() == FsyncPolicy.ALWAYS);
-        this.synced = new SyncedPart(ring, chain, failure);
+        this.readable = new ReadableWatermark(chain, options.fsync() == FsyncPolicy.ALWAYS);
+        this.synced = new FsyncWatermark(ring, chain, failure);
         this.writer = new LogWriter(input, chain, clock, sequences);
         this.syncer = new LogSyncer(
-                options.fsync() == FsyncPolicy.EVERYSEC ? options.syncIntervalMillis() : 0, this::syncAside);
+                options.fsync() == FsyncPolicy.EVERYSEC ? options.syncIntervalMillis() : 0, this::syncInBackground);
         this.writerThread = Thread.ofPlatform().name("synap-log").unstarted(this::write);
         this.syncerThread = Thread.ofPlatform().name("synap-log-sync").unstarted(syncer);
-        input.takenBy(writerThread);
+        input.setConsumer(writerThread);
     }
 
     void start() throws IOException {
@@ -84,24 +84,24 @@ public final class OperationLog implements Journal, AutoCloseable {
     // --- Appending ---
 
     @Override
-    public boolean hasRoom(long bytes) {
-        return input.hasRoom(bytes);
+    public boolean hasCapacity(long bytes) {
+        return input.hasCapacity(bytes);
     }
 
     @Override
-    public LogRoom room() {
-        return chain.room();
+    public LogCapacity capacity() {
+        return chain.capacity();
     }
 
-    /** As {@link Journal#hasRoomOnDisk}. Space for records inside the ring is already reserved. */
+    /** As {@link WriteAheadLog#hasDiskCapacity}. Space for records inside the ring is already reserved. */
     @Override
-    public boolean hasRoomOnDisk(long bytes) {
-        return bytes <= options.inlineBytesMax() || chain.hasRoomFor(bytes);
+    public boolean hasDiskCapacity(long bytes) {
+        return bytes <= options.inlineBytesMax() || chain.hasCapacityFor(bytes);
     }
 
     /** Waits until {@link #hasRoom} is true. Not for event loops. */
     public void awaitCapacity(long bytes) throws IOException {
-        while (!hasRoom(bytes)) {
+        while (!hasCapacity(bytes)) {
             if (failed()) {
                 throw new IOException("the log has failed", failure());
             }
@@ -110,8 +110,8 @@ public final class OperationLog implements Journal, AutoCloseable {
                 continue;
             }
             CountDownLatch room = new CountDownLatch(1);
-            whenRoom(room::countDown);
-            nudge();
+            whenCapacity(room::countDown);
+            endBatch();
             try {
                 var _ = room.await(1, TimeUnit.SECONDS);
             } catch (InterruptedException stopping) {
@@ -122,8 +122,8 @@ public final class OperationLog implements Journal, AutoCloseable {
     }
 
     @Override
-    public void whenRoom(Runnable wake) {
-        input.whenRoom(wake);
+    public void whenCapacity(Runnable wake) {
+        input.whenCapacity(wake);
     }
 
     @Override
@@ -143,14 +143,14 @@ public final class OperationLog implements Journal, AutoCloseable {
 
     /** Ends a batch of appends: wakes the writer if it would not check for new records soon. */
     @Override
-    public void nudge() {
-        input.nudge();
+    public void endBatch() {
+        input.endBatch();
     }
 
     @Override
     public void requestSync() {
         syncWanted = true;
-        input.wakeTaker();
+        input.wakeConsumer();
     }
 
     /** Lets the log continue in the next segment soon, because the present one is damaged. */
@@ -163,7 +163,7 @@ public final class OperationLog implements Journal, AutoCloseable {
 
     /** No other server writes. */
     @Override
-    public long proof() {
+    public long readBarrier() {
         return 0;
     }
 
@@ -188,7 +188,7 @@ public final class OperationLog implements Journal, AutoCloseable {
             if (options.stepped()) {
                 step();
             } else {
-                LockSupport.parkNanos(SYNC_LOOK_NANOS);
+                LockSupport.parkNanos(SYNC_POLL_NANOS);
             }
         }
     }
@@ -214,7 +214,7 @@ public final class OperationLog implements Journal, AutoCloseable {
     }
 
     public boolean failed() {
-        return failure.happened();
+        return failure.isSet();
     }
 
     public @Nullable Throwable failure() {
@@ -227,7 +227,7 @@ public final class OperationLog implements Journal, AutoCloseable {
     }
 
     /** Fails the log if its directory was moved or deleted, or its last segment is missing. */
-    public void checkPlace() {
+    public void checkDirectory() {
         try {
             chain.ensureInPlace();
         } catch (IOException e) {
@@ -273,7 +273,7 @@ public final class OperationLog implements Journal, AutoCloseable {
      *
      * @throws LogTrimmedException if the log no longer contains all of them
      */
-    public LogFollower follow(SequenceVector sequences) throws LogTrimmedException {
+    public OperationLogTailer follow(SequenceVector sequences) throws LogTrimmedException {
         return readable.follow(sequences);
     }
 
@@ -306,7 +306,7 @@ public final class OperationLog implements Journal, AutoCloseable {
     }
 
     /** The parts of the log that are kept for replicas. */
-    public LogHolds holds() {
+    public LogRetentionHolds holds() {
         return holds;
     }
 
@@ -320,11 +320,11 @@ public final class OperationLog implements Journal, AutoCloseable {
     private void write() {
         try {
             int idle = 0;
-            while (!closing && !failure.happened()) {
+            while (!closing && !failure.isSet()) {
                 idle = work() ? 0 : idle + 1;
-                rest(idle);
+                idle(idle);
             }
-            if (!failure.happened()) {
+            if (!failure.isSet()) {
                 finish();
             }
         } catch (Throwable e) {
@@ -335,13 +335,13 @@ public final class OperationLog implements Journal, AutoCloseable {
     /** Returns whether there was anything to write. */
     private boolean work() throws IOException {
         boolean wrote = writer.drain();
-        if (segmentWanted && chain.room() == LogRoom.ENOUGH) {
+        if (segmentWanted && chain.capacity() == LogCapacity.ENOUGH) {
             segmentWanted = false;
             writer.roll();
         }
-        ring.limit(chain.lookForRoom());
+        ring.limit(chain.checkCapacity());
         syncIfDue();
-        readable.tell();
+        readable.notifyReaders();
         input.wakeWaiting();
         return wrote;
     }
@@ -354,11 +354,11 @@ public final class OperationLog implements Journal, AutoCloseable {
     /** Does once what the threads of other logs repeat; only for {@link LogOptions#stepped} ones. */
     public void step() {
         try {
-            if (!failure.happened() && !work()) {
+            if (!failure.isSet() && !work()) {
                 markIfIdle();
             }
-            if (syncer.takeRequest() && syncAside()) {
-                readable.tell();
+            if (syncer.takeRequest() && syncInBackground()) {
+                readable.notifyReaders();
             }
         } catch (Throwable e) {
             fail(e);
@@ -387,18 +387,18 @@ public final class OperationLog implements Journal, AutoCloseable {
         }
     }
 
-    private void rest(int idle) throws IOException {
+    private void idle(int idle) throws IOException {
         if (options.fsync() == FsyncPolicy.ALWAYS) {
             if (idle > 0) {
                 // At once: otherwise acknowledged data could be mistaken for an incomplete write later.
                 markIfIdle();
                 park();
             }
-        } else if (idle > DOZES_BEFORE_PARKING && ring.claimed() == ring.consumed()) {
+        } else if (idle > SHORT_PARKS_MAX && ring.claimed() == ring.consumed()) {
             park();
         } else if (ring.isHalfEmpty()) {
             // Under load this collects a batch; no thread waits for it, so no thread needs to wake the writer.
-            LockSupport.parkNanos(DOZE_NANOS);
+            LockSupport.parkNanos(SHORT_PARK_NANOS);
         }
     }
 
@@ -421,17 +421,17 @@ public final class OperationLog implements Journal, AutoCloseable {
             // Continue until nothing is left.
         }
         synced.sync();
-        if (!failure.happened()) {
+        if (!failure.isSet()) {
             writer.end();
         }
     }
 
     // --- Syncing ---
 
-    private boolean syncAside() {
+    private boolean syncInBackground() {
         try {
             synced.sync();
-            return !failure.happened();
+            return !failure.isSet();
         } catch (Throwable e) {
             fail(e);
             return false;
@@ -439,7 +439,7 @@ public final class OperationLog implements Journal, AutoCloseable {
     }
 
     private void fail(Throwable cause) {
-        failure.happen(cause);
+        failure.set(cause);
         syncer.stop();
         input.wakeWaiting();
         LockSupport.unpark(writerThread);

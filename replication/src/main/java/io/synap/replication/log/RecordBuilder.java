@@ -1,6 +1,6 @@
 package io.synap.replication.log;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
 import java.util.Objects;
 
@@ -33,9 +33,9 @@ public final class RecordBuilder {
     /** Adds an encoded operation with its sequence in the shard. */
     public RecordBuilder add(int shard, long sequence, long operation, int length) {
         long entry = entries.ensure((count + 1) * ENTRY_BYTES, count * ENTRY_BYTES) + count * ENTRY_BYTES;
-        Memory.putLong(entry, RecordFormat.part(shard, sequence));
-        Memory.putLong(entry + OPERATION, operation);
-        Memory.putInt(entry + LENGTH, length);
+        RawMemory.putLong(entry, RecordFormat.part(shard, sequence));
+        RawMemory.putLong(entry + OPERATION, operation);
+        RawMemory.putInt(entry + LENGTH, length);
         count++;
         bytes += RecordFormat.PART_BYTES + length;
         return this;
@@ -51,16 +51,16 @@ public final class RecordBuilder {
     }
 
     public int shard(int index) {
-        return RecordFormat.shard(Memory.getLong(entry(index)));
+        return RecordFormat.shard(RawMemory.getLong(entry(index)));
     }
 
     public long sequence(int index) {
-        return RecordFormat.sequence(Memory.getLong(entry(index)));
+        return RecordFormat.sequence(RawMemory.getLong(entry(index)));
     }
 
     /** The address of an encoded operation. */
     public long operation(int index) {
-        return Memory.getLong(entry(index) + OPERATION);
+        return RawMemory.getLong(entry(index) + OPERATION);
     }
 
     private long entry(int index) {
@@ -82,14 +82,14 @@ public final class RecordBuilder {
 
     /** Writes everything after the length word. */
     void writeTo(long record) {
-        Memory.putLong(record + RecordFormat.TIME, time);
-        Memory.putInt(record + RecordFormat.TYPE_AND_COUNT, RecordFormat.typeAndCount(RecordFormat.OPERATIONS, count));
+        RawMemory.putLong(record + RecordFormat.TIME, time);
+        RawMemory.putInt(record + RecordFormat.TYPE_AND_COUNT, RecordFormat.typeAndCount(RecordFormat.OPERATIONS, count));
         long at = record + RecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
-            Memory.putLong(at, Memory.getLong(entry(i)));
+            RawMemory.putLong(at, RawMemory.getLong(entry(i)));
             at += RecordFormat.PART_BYTES;
-            int length = Memory.getInt(entry(i) + LENGTH);
-            Memory.copy(operation(i), at, length);
+            int length = RawMemory.getInt(entry(i) + LENGTH);
+            RawMemory.copy(operation(i), at, length);
             at += length;
         }
     }

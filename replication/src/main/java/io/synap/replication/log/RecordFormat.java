@@ -1,7 +1,7 @@
 package io.synap.replication.log;
 
-import io.synap.protocol.Slots;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.files.Checksum;
 
 /**
@@ -32,7 +32,7 @@ final class RecordFormat {
     static final byte START = 3;
     /** The last record of a log that was closed. */
     static final byte CLOSE = 4;
-    /** Only between the members of a cluster: see {@link StateCheck}. */
+    /** Only between the members of a cluster: see {@link ShardDigest}. */
     static final byte CHECK = 5;
 
     static final int TIME = 8;
@@ -41,7 +41,7 @@ final class RecordFormat {
     static final int PART_BYTES = 8;
     static final int PARTS_MAX = 0xff_ffff;
     static final int MARK_BYTES = 40;
-    static final int VECTOR_BYTES = MARK_BYTES + 8 * Slots.SHARDS;
+    static final int VECTOR_BYTES = MARK_BYTES + 8 * HashSlots.SHARDS;
     /** The size of the largest record, which a reader must be able to hold in memory. */
     static final int RECORD_BYTES_MAX = 1 << 30;
 
@@ -65,15 +65,15 @@ final class RecordFormat {
     }
 
     static byte type(long record) {
-        return Memory.getByte(record + TYPE_AND_COUNT);
+        return RawMemory.getByte(record + TYPE_AND_COUNT);
     }
 
     static int partCount(long record) {
-        return Memory.getInt(record + TYPE_AND_COUNT) >>> 8;
+        return RawMemory.getInt(record + TYPE_AND_COUNT) >>> 8;
     }
 
     static long time(long record) {
-        return Memory.getLong(record + TIME);
+        return RawMemory.getLong(record + TIME);
     }
 
     static long part(int shard, long sequence) {
@@ -91,43 +91,43 @@ final class RecordFormat {
     /** Writes a mark, start or close record without its checksum. */
     static int putControl(long record, byte type, long time, LogPosition synced, long[] sequences) {
         int length = type == MARK ? MARK_BYTES : VECTOR_BYTES;
-        Memory.putLong(record, length);
-        Memory.putLong(record + TIME, time);
-        Memory.putLong(record + TYPE_AND_COUNT, typeAndCount(type, 0));
-        Memory.putLong(record + SYNCED_SEGMENT, synced.segment());
-        Memory.putLong(record + SYNCED_OFFSET, synced.offset());
+        RawMemory.putLong(record, length);
+        RawMemory.putLong(record + TIME, time);
+        RawMemory.putLong(record + TYPE_AND_COUNT, typeAndCount(type, 0));
+        RawMemory.putLong(record + SYNCED_SEGMENT, synced.segment());
+        RawMemory.putLong(record + SYNCED_OFFSET, synced.offset());
         if (type != MARK) {
             for (int shard = 0; shard < sequences.length; shard++) {
-                Memory.putLong(record + MARK_BYTES + 8L * shard, sequences[shard]);
+                RawMemory.putLong(record + MARK_BYTES + 8L * shard, sequences[shard]);
             }
         }
         return length;
     }
 
     static LogPosition synced(long record) {
-        return new LogPosition(Memory.getLong(record + SYNCED_SEGMENT), Memory.getLong(record + SYNCED_OFFSET));
+        return new LogPosition(RawMemory.getLong(record + SYNCED_SEGMENT), RawMemory.getLong(record + SYNCED_OFFSET));
     }
 
     static long[] sequences(long record) {
-        long[] sequences = new long[Slots.SHARDS];
+        long[] sequences = new long[HashSlots.SHARDS];
         for (int shard = 0; shard < sequences.length; shard++) {
-            sequences[shard] = Memory.getLong(record + MARK_BYTES + 8L * shard);
+            sequences[shard] = RawMemory.getLong(record + MARK_BYTES + 8L * shard);
         }
         return sequences;
     }
 
     /** Writes the checksum for the record's position. */
     static void seal(Checksum checksum, long record, long length, int salt, long fileOffset) {
-        Memory.putInt(record + 4, seed(salt, fileOffset));
-        Memory.putInt(record + 4, checksum.of(record, length));
+        RawMemory.putInt(record + 4, seed(salt, fileOffset));
+        RawMemory.putInt(record + 4, checksum.of(record, length));
     }
 
     /** Whether the checksum is valid; does not change the record. */
     static boolean isSealed(Checksum checksum, long record, long length, int salt, long fileOffset) {
-        int stored = Memory.getInt(record + 4);
-        Memory.putInt(record + 4, seed(salt, fileOffset));
+        int stored = RawMemory.getInt(record + 4);
+        RawMemory.putInt(record + 4, seed(salt, fileOffset));
         boolean same = checksum.of(record, length) == stored;
-        Memory.putInt(record + 4, stored);
+        RawMemory.putInt(record + 4, stored);
         return same;
     }
 

@@ -38,8 +38,8 @@ final class SegmentChain implements Closeable {
     private final LogOptions options;
 
     private final Object identity;
-    private final DiskWait writeWait;
-    private final DiskWait syncWait;
+    private final DiskStallTimer writeWait;
+    private final DiskStallTimer syncWait;
 
     // Owned by the writer.
     private final NativeBuffer control = new NativeBuffer(RecordFormat.VECTOR_BYTES);
@@ -51,7 +51,7 @@ final class SegmentChain implements Closeable {
 
     // Written by the writer.
     private volatile long bytes;
-    private volatile LogRoom room = LogRoom.ENOUGH;
+    private volatile LogCapacity capacity = LogCapacity.ENOUGH;
     // Written by the thread that closes the log.
     private volatile boolean stopping;
 
@@ -78,8 +78,8 @@ final class SegmentChain implements Closeable {
         this.directory = directory;
         this.identity = files.identity(directory);
         this.options = options;
-        this.writeWait = new DiskWait(directory, "a write");
-        this.syncWait = new DiskWait(directory, "an fsync");
+        this.writeWait = new DiskStallTimer(directory, "a write");
+        this.syncWait = new DiskStallTimer(directory, "an fsync");
         live.addAll(older);
         for (LiveSegment each : older) {
             try (StoredFile file = files.openForReading(SegmentNames.path(directory, each.number()))) {
@@ -123,7 +123,7 @@ final class SegmentChain implements Closeable {
     @SuppressWarnings("NonAtomicVolatileUpdate") // Only the writer updates it.
     void write(long address, long length) throws IOException {
         while (!tryWrite(address, length)) {
-            room = LogRoom.NONE;
+            capacity = LogCapacity.NONE;
             LockSupport.parkNanos(RETRY_NANOS);
         }
         offset += length;
@@ -158,35 +158,35 @@ final class SegmentChain implements Closeable {
     }
 
     /** Checks the disk space; returns how many bytes may be waiting to be written. */
-    long lookForRoom() {
-        boolean lacking = next.lacksRoom();
+    long checkCapacity() {
+        boolean lacking = next.lacksSpace();
         long left = current.bytes() - offset;
-        LogRoom now = LogRoom.ENOUGH;
+        LogCapacity now = LogCapacity.ENOUGH;
         // Writes in progress can need the margin. Removals are small, so a small segment gives them most of it.
         long margin = 2 * options.reserveBytes();
         if (lacking && left <= Math.min(margin, current.bytes() / PARTS_OF_SEGMENT)) {
-            now = LogRoom.NONE;
+            now = LogCapacity.NONE;
         } else if (lacking && left <= Math.max(margin, current.bytes() / 2)) {
-            now = LogRoom.REMOVALS_ONLY;
+            now = LogCapacity.REMOVALS_ONLY;
         }
-        if (now != room) {
+        if (now != capacity) {
             LOG.warn("{}: {}", directory, now.describe());
-            room = now;
+            capacity = now;
         }
         boolean small = lacking || current.bytes() < options.segmentBytes();
         // Minus the ends of segments, into which the next record may not fit.
-        return small && now != LogRoom.NONE
+        return small && now != LogCapacity.NONE
                 ? left + next.bytes() - 2L * (options.inlineBytesMax() + END_BYTES)
                 : Long.MAX_VALUE;
     }
 
     /** How much space the disk has. */
-    LogRoom room() {
-        return room;
+    LogCapacity capacity() {
+        return capacity;
     }
 
     /** Whether there is space for a record of this size, as far as this is known without reserving it. */
-    boolean hasRoomFor(long length) {
+    boolean hasCapacityFor(long length) {
         try {
             return files.freeBytes(directory) > length + options.reserveBytes();
         } catch (IOException e) {
@@ -202,7 +202,7 @@ final class SegmentChain implements Closeable {
 
     /** Continues in the next segment. The previous one still has to be synced. */
     void roll(long time, long[] sequences) throws IOException {
-        PreparedSegment following = next.take(() -> room = LogRoom.NONE);
+        PreparedSegment following = next.take(() -> capacity = LogCapacity.NONE);
         synchronized (this) {
             retired.add(writing);
             ends.put(current.header().number(), offset);

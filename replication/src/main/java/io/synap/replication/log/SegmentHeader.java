@@ -1,7 +1,7 @@
 package io.synap.replication.log;
 
-import io.synap.protocol.memory.Memory;
-import io.synap.replication.damage.DamagedException;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.replication.damage.CorruptDataException;
 import io.synap.replication.damage.NewerFormatException;
 import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.files.StoredFile;
@@ -37,14 +37,14 @@ record SegmentHeader(long number, HistoryId history, int salt) {
     void write(StoredFile file) throws IOException {
         try (NativeBuffer buffer = new NativeBuffer(BYTES)) {
             long at = buffer.address();
-            Memory.putLong(at, MAGIC);
-            Memory.putInt(at + 8, VERSION);
-            Memory.putInt(at + 12, salt);
-            Memory.putLong(at + 16, number);
-            Memory.putLong(at + 24, history.high());
-            Memory.putLong(at + 32, history.low());
-            Memory.putInt(at + CHECKED_BYTES, buffer.checksum().of(at, CHECKED_BYTES));
-            Memory.copy(at, at + COPY_BYTES, COPY_BYTES);
+            RawMemory.putLong(at, MAGIC);
+            RawMemory.putInt(at + 8, VERSION);
+            RawMemory.putInt(at + 12, salt);
+            RawMemory.putLong(at + 16, number);
+            RawMemory.putLong(at + 24, history.high());
+            RawMemory.putLong(at + 32, history.low());
+            RawMemory.putInt(at + CHECKED_BYTES, buffer.checksum().of(at, CHECKED_BYTES));
+            RawMemory.copy(at, at + COPY_BYTES, COPY_BYTES);
             file.write(0, at, BYTES);
         }
     }
@@ -53,27 +53,27 @@ record SegmentHeader(long number, HistoryId history, int salt) {
         try (NativeBuffer buffer = new NativeBuffer(BYTES)) {
             long at = buffer.address();
             if (file.read(0, at, BYTES) < BYTES) {
-                throw new DamagedException(path, 0, "the segment is shorter than its header");
+                throw new CorruptDataException(path, 0, "the segment is shorter than its header");
             }
             for (long copy = at; copy < at + BYTES; copy += COPY_BYTES) {
                 int checksum = buffer.checksum().of(copy, CHECKED_BYTES);
-                if (Memory.getLong(copy) == MAGIC && Memory.getInt(copy + CHECKED_BYTES) == checksum) {
+                if (RawMemory.getLong(copy) == MAGIC && RawMemory.getInt(copy + CHECKED_BYTES) == checksum) {
                     return read(path, copy, number);
                 }
             }
-            throw new DamagedException(path, 0, "the checksum of the segment's header does not match");
+            throw new CorruptDataException(path, 0, "the checksum of the segment's header does not match");
         }
     }
 
     private static SegmentHeader read(Path path, long at, long number) throws IOException {
-        int version = Memory.getInt(at + 8);
+        int version = RawMemory.getInt(at + 8);
         if (version != VERSION) {
             throw new NewerFormatException(path, version, VERSION);
         }
-        if (Memory.getLong(at + 16) != number) {
-            throw new DamagedException(path, 16, "the segment has the number " + Memory.getLong(at + 16));
+        if (RawMemory.getLong(at + 16) != number) {
+            throw new CorruptDataException(path, 16, "the segment has the number " + RawMemory.getLong(at + 16));
         }
-        HistoryId history = new HistoryId(Memory.getLong(at + 24), Memory.getLong(at + 32));
-        return new SegmentHeader(number, history, Memory.getInt(at + 12));
+        HistoryId history = new HistoryId(RawMemory.getLong(at + 24), RawMemory.getLong(at + 32));
+        return new SegmentHeader(number, history, RawMemory.getInt(at + 12));
     }
 }

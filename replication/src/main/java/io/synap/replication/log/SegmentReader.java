@@ -1,6 +1,6 @@
 package io.synap.replication.log;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.files.StoredFile;
@@ -88,7 +88,7 @@ final class SegmentReader implements Closeable {
         if (offset + 8 > size) {
             return isZeroFrom(offset) ? Outcome.END : Outcome.INVALID;
         }
-        long claimed = Integer.toUnsignedLong(Memory.getInt(load(offset, 8)));
+        long claimed = Integer.toUnsignedLong(RawMemory.getInt(load(offset, 8)));
         if (claimed == 0) {
             return isZeroFrom(offset) ? Outcome.END : Outcome.INVALID;
         }
@@ -104,7 +104,7 @@ final class SegmentReader implements Closeable {
         long budget = SEARCH_BYTES_MAX;
         length = 0;
         for (long at = offset + 8; at + RecordFormat.MARK_BYTES <= size; at += 8) {
-            long claimed = Integer.toUnsignedLong(Memory.getInt(load(at, 8)));
+            long claimed = Integer.toUnsignedLong(RawMemory.getInt(load(at, 8)));
             boolean small = claimed <= RecordFormat.VECTOR_BYTES;
             if (claimed == 0 || (!small && budget < claimed)) {
                 continue;
@@ -171,9 +171,9 @@ final class SegmentReader implements Closeable {
             long bytes = Math.min(WINDOW_BYTES, size - at);
             long address = load(at, bytes);
             for (long i = 0; i < bytes; i++) {
-                if (i % 8 == 0 && i + 8 <= bytes && Memory.getLong(address + i) == 0) {
+                if (i % 8 == 0 && i + 8 <= bytes && RawMemory.getLong(address + i) == 0) {
                     i += 7;
-                } else if (Memory.getByte(address + i) != 0) {
+                } else if (RawMemory.getByte(address + i) != 0) {
                     end = at + i + 1;
                 }
             }

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * @param wake wakes the threads that serve replicas
  */
 public record PrimaryOptions(
-        Secret secret,
+        ReplicationSecret secret,
         LongSupplier bytesPerSecondMax,
         BooleanSupplier follows,
         Supplier<String> path,

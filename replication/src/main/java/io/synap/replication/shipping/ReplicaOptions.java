@@ -1,6 +1,6 @@
 package io.synap.replication.shipping;
 
-import io.synap.replication.copy.Following;
+import io.synap.replication.copy.ReplicaOfState;
 import java.time.Clock;
 import java.util.random.RandomGenerator;
 
@@ -13,11 +13,11 @@ import java.util.random.RandomGenerator;
  * @param wake wakes the thread that runs the steps
  */
 public record ReplicaOptions(
-        Secret secret,
+        ReplicationSecret secret,
         String name,
         ClientPorts clientPorts,
         String self,
-        Following following,
+        ReplicaOfState following,
         Clock clock,
         RandomGenerator random,
         Runnable wake) {}

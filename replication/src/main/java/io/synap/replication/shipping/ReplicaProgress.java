@@ -57,14 +57,14 @@ final class ReplicaProgress {
             }
         }
 
-        Lag lag(long operations, long unsentMillis, long nowMillis, OperationLog log) {
+        ReplicationLag lag(long operations, long unsentMillis, long nowMillis, OperationLog log) {
             long missing = Math.max(0, operations - last.operations);
             if (missing == 0) {
-                return Lag.NONE;
+                return ReplicationLag.NONE;
             }
             long idle = unsentMillis == 0 ? currentMillis : unsentMillis;
             long since = open.isEmpty() ? idle : open.getFirst().millis;
-            return new Lag(missing, log.bytesAfter(last.end), Math.max(0, nowMillis - since));
+            return new ReplicationLag(missing, log.bytesAfter(last.end), Math.max(0, nowMillis - since));
         }
     }
 

@@ -17,8 +17,8 @@ public record ReplicaStatus(
         ClientPorts clientPorts,
         Stage stage,
         long operations,
-        Lag applied,
-        Lag synced,
+        ReplicationLag applied,
+        ReplicationLag synced,
         long silentMillis) {
     /** What a replica is doing. */
     public enum Stage {

@@ -1,6 +1,6 @@
 package io.synap.replication.shipping;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.files.StoredFile;
 import io.synap.replication.log.LogPosition;
@@ -26,7 +26,7 @@ final class SnapshotSender implements Closeable {
 
     private static final byte[] END = new byte[0];
 
-    private final Source source;
+    private final ReplicationStorage source;
     private final String replica;
     private final Runnable wake;
     private final Consumer<SnapshotInfo> chosen;
@@ -42,7 +42,7 @@ final class SnapshotSender implements Closeable {
      * @param mustBeFresh whether the present snapshots, or the log after them, may be damaged
      * @param chosen is told the snapshot before its first bytes are read
      */
-    SnapshotSender(Source source, String replica, boolean mustBeFresh, Runnable wake, Consumer<SnapshotInfo> chosen)
+    SnapshotSender(ReplicationStorage source, String replica, boolean mustBeFresh, Runnable wake, Consumer<SnapshotInfo> chosen)
             throws IOException {
         this.source = source;
         this.replica = replica;
@@ -110,7 +110,7 @@ final class SnapshotSender implements Closeable {
             throw new IOException("the snapshot ends before its size");
         }
         sent += length;
-        return Memory.toArray(buffer.address(), length);
+        return RawMemory.toArray(buffer.address(), length);
     }
 
     @Override

@@ -1,10 +1,10 @@
 package io.synap.replication.snapshot;
 
-import io.synap.replication.damage.DamagedException;
+import io.synap.replication.damage.CorruptDataException;
 import io.synap.replication.damage.NewerFormatException;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.TextFile;
-import io.synap.replication.history.History;
+import io.synap.replication.files.ChecksummedTextFile;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
 import java.io.IOException;
@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads and writes the file with the manifest, see {@link TextFile}. Thread-safe if only one thread writes. */
+/** Reads and writes the file with the manifest, see {@link ChecksummedTextFile}. Thread-safe if only one thread writes. */
 public final class ManifestFile {
     public static final String NAME = "MANIFEST";
 
@@ -26,32 +26,32 @@ public final class ManifestFile {
     }
 
     /** Replaces the manifest durably. */
-    public static void write(FileStore files, Path directory, Manifest manifest) throws IOException {
-        TextFile.write(files, directory, NAME, print(manifest));
+    public static void write(FileStore files, Path directory, StorageManifest manifest) throws IOException {
+        ChecksummedTextFile.write(files, directory, NAME, print(manifest));
     }
 
-    public static Manifest read(FileStore files, Path directory) throws IOException {
+    public static StorageManifest read(FileStore files, Path directory) throws IOException {
         Path path = directory.resolve(NAME);
         try {
-            String text = TextFile.read(files, path);
+            String text = ChecksummedTextFile.read(files, path);
             int format = Integer.parseInt(text.substring(NAME_OF_FORMAT.length(), text.indexOf('\n')));
             if (format > FORMAT) {
                 throw new NewerFormatException(path, format, FORMAT);
             }
             return parse(text);
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-            throw new DamagedException(path, 0, "the manifest is invalid: " + e.getMessage());
+            throw new CorruptDataException(path, 0, "the manifest is invalid: " + e.getMessage());
         }
     }
 
     /** The text of the file, without its checksum. */
-    public static String print(Manifest manifest) {
+    public static String print(StorageManifest manifest) {
         StringBuilder text = new StringBuilder(NAME_OF_FORMAT).append(FORMAT).append('\n');
-        for (History history : manifest.histories()) {
+        for (ReplicationHistory history : manifest.histories()) {
             text.append("history %s %d ".formatted(history.id(), history.startedMillis()));
             switch (history.origin()) {
-                case History.Origin.Founded ignored -> text.append("founded");
-                case History.Origin.Branched from ->
+                case ReplicationHistory.Origin.Initial ignored -> text.append("founded");
+                case ReplicationHistory.Origin.Branched from ->
                     text.append("branched %s %s %s".formatted(from.cause(), from.parent(), from.branch()));
             }
             text.append('\n');
@@ -67,12 +67,12 @@ public final class ManifestFile {
     }
 
     /** @throws IllegalArgumentException if the text is not one of {@link #print} */
-    public static Manifest parse(String text) {
+    public static StorageManifest parse(String text) {
         List<String> lines = text.lines().toList();
         if (!lines.getFirst().equals(NAME_OF_FORMAT + FORMAT)) {
             throw new IllegalArgumentException("unknown format: " + lines.getFirst());
         }
-        List<History> histories = new ArrayList<>();
+        List<ReplicationHistory> histories = new ArrayList<>();
         List<SnapshotInfo> snapshots = new ArrayList<>();
         long segmentAtLeast = 0;
         for (String line : lines.subList(1, lines.size())) {
@@ -84,15 +84,15 @@ public final class ManifestFile {
                 default -> throw new IllegalArgumentException("unknown line: " + words[0]);
             }
         }
-        return new Manifest(histories, snapshots, segmentAtLeast);
+        return new StorageManifest(histories, snapshots, segmentAtLeast);
     }
 
-    private static History parseHistory(String[] words) {
-        History.Origin origin = words[3].equals("founded")
-                ? new History.Origin.Founded()
-                : new History.Origin.Branched(
-                        HistoryId.parse(words[5]), SequenceVector.parse(words[6]), History.Cause.valueOf(words[4]));
-        return new History(HistoryId.parse(words[1]), origin, Long.parseLong(words[2]));
+    private static ReplicationHistory parseHistory(String[] words) {
+        ReplicationHistory.Origin origin = words[3].equals("founded")
+                ? new ReplicationHistory.Origin.Initial()
+                : new ReplicationHistory.Origin.Branched(
+                        HistoryId.parse(words[5]), SequenceVector.parse(words[6]), ReplicationHistory.Cause.valueOf(words[4]));
+        return new ReplicationHistory(HistoryId.parse(words[1]), origin, Long.parseLong(words[2]));
     }
 
     private static SnapshotInfo parseSnapshot(String[] words) {

@@ -26,7 +26,7 @@ public final class SnapshotFiles {
     }
 
     /** Deletes incomplete and unused snapshots. No snapshot may be in progress. */
-    public static void sweep(FileStore files, Path directory, Manifest manifest) throws IOException {
+    public static void sweep(FileStore files, Path directory, StorageManifest manifest) throws IOException {
         for (String name : files.list(directory)) {
             if (name.endsWith(SnapshotFormat.WRITING_SUFFIX)) {
                 files.delete(directory.resolve(name));
@@ -36,7 +36,7 @@ public final class SnapshotFiles {
     }
 
     /** Deletes the snapshots that the manifest does not list. */
-    static void retire(FileStore files, Path directory, Manifest manifest) throws IOException {
+    static void retire(FileStore files, Path directory, StorageManifest manifest) throws IOException {
         List<String> listed =
                 manifest.snapshots().stream().map(SnapshotInfo::fileName).toList();
         for (String name : list(files, directory)) {

@@ -1,6 +1,6 @@
 package io.synap.replication.snapshot;
 
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 
 /**
  * The format of a snapshot file. No state.
@@ -25,7 +25,7 @@ final class SnapshotFormat {
     static final int HEADER_CHECKED_BYTES = 52;
     static final int BLOCK_HEADER_BYTES = 8;
     static final int ENTRY_BYTES = 40;
-    static final int ENTRIES_BYTES = ENTRY_BYTES * Slots.SHARDS;
+    static final int ENTRIES_BYTES = ENTRY_BYTES * HashSlots.SHARDS;
     static final int FOOTER_BYTES = ENTRIES_BYTES + 16;
     static final String WRITING_SUFFIX = ".writing";
 

@@ -1,6 +1,6 @@
 package io.synap.replication.snapshot;
 
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.files.NativeBuffer;
 import java.io.IOException;
@@ -36,7 +36,7 @@ public final class SnapshotLoader {
 
     private static void loadShards(SnapshotReader reader, StateMachine machine, AtomicInteger next) throws IOException {
         try (NativeBuffer buffer = SnapshotReader.newBuffer()) {
-            for (int i = next.getAndIncrement(); i < Slots.SHARDS; i = next.getAndIncrement()) {
+            for (int i = next.getAndIncrement(); i < HashSlots.SHARDS; i = next.getAndIncrement()) {
                 int shard = i;
                 reader.readShard(shard, buffer, (address, length) -> machine.restoreItems(shard, address, length));
                 machine.restoreEnd(shard, reader.info().sequences().get(shard), reader.time(shard));

@@ -1,8 +1,8 @@
 package io.synap.replication.snapshot;
 
-import io.synap.protocol.Slots;
-import io.synap.protocol.memory.Memory;
-import io.synap.replication.damage.DamagedException;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.replication.damage.CorruptDataException;
 import io.synap.replication.damage.NewerFormatException;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.files.NativeBuffer;
@@ -39,11 +39,11 @@ public final class SnapshotReader implements Closeable {
         try (NativeBuffer buffer = new NativeBuffer(SnapshotFormat.FOOTER_BYTES)) {
             long size = file.size();
             readHeader(buffer, size);
-            this.salt = Memory.getInt(buffer.address() + 12);
-            long number = Memory.getLong(buffer.address() + 16);
+            this.salt = RawMemory.getInt(buffer.address() + 12);
+            long number = RawMemory.getLong(buffer.address() + 16);
             HistoryId history =
-                    new HistoryId(Memory.getLong(buffer.address() + 24), Memory.getLong(buffer.address() + 32));
-            long taken = Memory.getLong(buffer.address() + 40);
+                    new HistoryId(RawMemory.getLong(buffer.address() + 24), RawMemory.getLong(buffer.address() + 32));
+            long taken = RawMemory.getLong(buffer.address() + 40);
             this.entries = readFooter(buffer, size);
             SequenceVector sequences = SequenceVector.of(
                     entries.stream().mapToLong(Entry::sequence).toArray());
@@ -57,17 +57,17 @@ public final class SnapshotReader implements Closeable {
     private void readHeader(NativeBuffer buffer, long size) throws IOException {
         long at = buffer.address();
         if (size < SnapshotFormat.HEADER_BYTES + SnapshotFormat.FOOTER_BYTES) {
-            throw new DamagedException(path, size, "the snapshot is truncated");
+            throw new CorruptDataException(path, size, "the snapshot is truncated");
         }
         read(0, at, SnapshotFormat.HEADER_BYTES);
         int checked = SnapshotFormat.HEADER_CHECKED_BYTES;
-        if (Memory.getLong(at) != SnapshotFormat.MAGIC
-                || buffer.checksum().of(at, checked) != Memory.getInt(at + checked)
-                || Memory.getLong(at + 56) != 0) {
-            throw new DamagedException(path, 0, "the checksum of the snapshot's header does not match");
+        if (RawMemory.getLong(at) != SnapshotFormat.MAGIC
+                || buffer.checksum().of(at, checked) != RawMemory.getInt(at + checked)
+                || RawMemory.getLong(at + 56) != 0) {
+            throw new CorruptDataException(path, 0, "the checksum of the snapshot's header does not match");
         }
-        if (Memory.getInt(at + 8) != SnapshotFormat.VERSION) {
-            throw new NewerFormatException(path, Memory.getInt(at + 8), SnapshotFormat.VERSION);
+        if (RawMemory.getInt(at + 8) != SnapshotFormat.VERSION) {
+            throw new NewerFormatException(path, RawMemory.getInt(at + 8), SnapshotFormat.VERSION);
         }
     }
 
@@ -77,19 +77,19 @@ public final class SnapshotReader implements Closeable {
         read(offset, at, SnapshotFormat.FOOTER_BYTES);
         long end = at + SnapshotFormat.ENTRIES_BYTES;
         int crc = buffer.checksum().of(at, SnapshotFormat.ENTRIES_BYTES);
-        if (Memory.getLong(end + 8) != SnapshotFormat.END_MAGIC
-                || Memory.getInt(end) != crc + salt
-                || Memory.getInt(end + 4) != 0) {
-            throw new DamagedException(path, offset, "the checksum of the snapshot's footer does not match");
+        if (RawMemory.getLong(end + 8) != SnapshotFormat.END_MAGIC
+                || RawMemory.getInt(end) != crc + salt
+                || RawMemory.getInt(end + 4) != 0) {
+            throw new CorruptDataException(path, offset, "the checksum of the snapshot's footer does not match");
         }
         List<Entry> result = new ArrayList<>();
-        for (int shard = 0; shard < Slots.SHARDS; shard++) {
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             result.add(new Entry(
-                    Memory.getLong(at),
-                    Memory.getLong(at + 8),
-                    Memory.getLong(at + 16),
-                    Memory.getLong(at + 24),
-                    Memory.getLong(at + 32)));
+                    RawMemory.getLong(at),
+                    RawMemory.getLong(at + 8),
+                    RawMemory.getLong(at + 16),
+                    RawMemory.getLong(at + 24),
+                    RawMemory.getLong(at + 32)));
             at += SnapshotFormat.ENTRY_BYTES;
         }
         return List.copyOf(result);
@@ -107,7 +107,7 @@ public final class SnapshotReader implements Closeable {
     /**
      * Verifies the blocks of a shard one after another and passes them on.
      *
-     * @throws DamagedException if a block is invalid; the blocks before it were already passed on
+     * @throws CorruptDataException if a block is invalid; the blocks before it were already passed on
      */
     public void readShard(int shard, NativeBuffer buffer, ItemSink sink) throws IOException {
         Entry entry = entries.get(shard);
@@ -115,30 +115,30 @@ public final class SnapshotReader implements Closeable {
         long blocks = 0;
         for (long offset = entry.offset(); offset < end; blocks++) {
             read(offset, buffer.address(), SnapshotFormat.BLOCK_HEADER_BYTES);
-            int length = Memory.getInt(buffer.address());
-            int checksum = Memory.getInt(buffer.address() + 4);
+            int length = RawMemory.getInt(buffer.address());
+            int checksum = RawMemory.getInt(buffer.address() + 4);
             long items = offset + SnapshotFormat.BLOCK_HEADER_BYTES;
             if (length <= 0 || length > end - items) {
-                throw new DamagedException(path, offset, "the block has an invalid length");
+                throw new CorruptDataException(path, offset, "the block has an invalid length");
             }
             buffer.grow(length, 0);
             read(items, buffer.address(), length);
             int crc = buffer.checksum().of(buffer.address(), length);
             if (SnapshotFormat.blockChecksum(crc, length, salt, offset) != checksum) {
-                throw new DamagedException(path, offset, "the checksum of the block does not match");
+                throw new CorruptDataException(path, offset, "the checksum of the block does not match");
             }
             sink.items(buffer.address(), length);
             offset = items + length;
         }
         if (blocks != entry.blocks()) {
-            throw new DamagedException(path, entry.offset(), "blocks of a shard are missing");
+            throw new CorruptDataException(path, entry.offset(), "blocks of a shard are missing");
         }
     }
 
     /** Verifies every block. */
     public void verify() throws IOException {
         try (NativeBuffer buffer = newBuffer()) {
-            for (int shard = 0; shard < Slots.SHARDS; shard++) {
+            for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
                 readShard(shard, buffer, (address, length) -> {});
             }
         }
@@ -150,7 +150,7 @@ public final class SnapshotReader implements Closeable {
 
     private void read(long offset, long address, long length) throws IOException {
         if (file.read(offset, address, length) < length) {
-            throw new DamagedException(path, offset, "the snapshot is truncated");
+            throw new CorruptDataException(path, offset, "the snapshot is truncated");
         }
     }
 

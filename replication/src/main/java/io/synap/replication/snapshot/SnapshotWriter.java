@@ -1,7 +1,7 @@
 package io.synap.replication.snapshot;
 
-import io.synap.protocol.Slots;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.state.ShardImage;
 import io.synap.replication.files.Checksum;
 import io.synap.replication.files.NativeBuffer;
@@ -19,7 +19,7 @@ final class SnapshotWriter implements AutoCloseable {
 
     private final StoredFile file;
     private final int salt;
-    private final Throttle throttle;
+    private final SnapshotThrottle throttle;
     private final NativeBuffer buffer = new NativeBuffer(BUFFER_BYTES);
     private final List<Entry> entries = new ArrayList<>();
 
@@ -27,7 +27,7 @@ final class SnapshotWriter implements AutoCloseable {
     private int buffered = SnapshotFormat.BLOCK_HEADER_BYTES;
     private long blocks;
 
-    SnapshotWriter(StoredFile file, int salt, Throttle throttle) {
+    SnapshotWriter(StoredFile file, int salt, SnapshotThrottle throttle) {
         this.file = file;
         this.salt = salt;
         this.throttle = throttle;
@@ -35,17 +35,17 @@ final class SnapshotWriter implements AutoCloseable {
 
     void begin(long number, HistoryId history, long takenMillis) throws IOException {
         long at = buffer.address();
-        Memory.putLong(at, SnapshotFormat.MAGIC);
-        Memory.putInt(at + 8, SnapshotFormat.VERSION);
-        Memory.putInt(at + 12, salt);
-        Memory.putLong(at + 16, number);
-        Memory.putLong(at + 24, history.high());
-        Memory.putLong(at + 32, history.low());
-        Memory.putLong(at + 40, takenMillis);
-        Memory.putInt(at + 48, 0);
+        RawMemory.putLong(at, SnapshotFormat.MAGIC);
+        RawMemory.putInt(at + 8, SnapshotFormat.VERSION);
+        RawMemory.putInt(at + 12, salt);
+        RawMemory.putLong(at + 16, number);
+        RawMemory.putLong(at + 24, history.high());
+        RawMemory.putLong(at + 32, history.low());
+        RawMemory.putLong(at + 40, takenMillis);
+        RawMemory.putInt(at + 48, 0);
         int checked = SnapshotFormat.HEADER_CHECKED_BYTES;
-        Memory.putInt(at + checked, buffer.checksum().of(at, checked));
-        Memory.putLong(at + 56, 0);
+        RawMemory.putInt(at + checked, buffer.checksum().of(at, checked));
+        RawMemory.putLong(at + 56, 0);
         file.write(0, at, SnapshotFormat.HEADER_BYTES);
     }
 
@@ -73,7 +73,7 @@ final class SnapshotWriter implements AutoCloseable {
         if (buffered + length > BUFFER_BYTES) {
             writeLarge(address, length);
         } else {
-            Memory.copy(address, buffer.address() + buffered, length);
+            RawMemory.copy(address, buffer.address() + buffered, length);
             buffered += (int) length;
         }
     }
@@ -101,8 +101,8 @@ final class SnapshotWriter implements AutoCloseable {
 
     private void putBlockHeader(Checksum checksum, long items, int length) {
         int crc = checksum.of(items, length);
-        Memory.putInt(buffer.address(), length);
-        Memory.putInt(buffer.address() + 4, SnapshotFormat.blockChecksum(crc, length, salt, offset));
+        RawMemory.putInt(buffer.address(), length);
+        RawMemory.putInt(buffer.address() + 4, SnapshotFormat.blockChecksum(crc, length, salt, offset));
     }
 
     private void finishBlock(int length) throws IOException {
@@ -114,23 +114,23 @@ final class SnapshotWriter implements AutoCloseable {
 
     /** Writes the footer and syncs; returns the file's size. */
     long end() throws IOException {
-        if (entries.size() != Slots.SHARDS) {
+        if (entries.size() != HashSlots.SHARDS) {
             throw new IllegalStateException("a snapshot needs every shard");
         }
         long end = endOf(entries.getLast());
         long at = buffer.address();
         for (Entry entry : entries) {
-            Memory.putLong(at, entry.offset());
-            Memory.putLong(at + 8, entry.bytes());
-            Memory.putLong(at + 16, entry.blocks());
-            Memory.putLong(at + 24, entry.sequence());
-            Memory.putLong(at + 32, entry.time());
+            RawMemory.putLong(at, entry.offset());
+            RawMemory.putLong(at + 8, entry.bytes());
+            RawMemory.putLong(at + 16, entry.blocks());
+            RawMemory.putLong(at + 24, entry.sequence());
+            RawMemory.putLong(at + 32, entry.time());
             at += SnapshotFormat.ENTRY_BYTES;
         }
         int crc = buffer.checksum().of(buffer.address(), SnapshotFormat.ENTRIES_BYTES);
-        Memory.putInt(at, crc + salt);
-        Memory.putInt(at + 4, 0);
-        Memory.putLong(at + 8, SnapshotFormat.END_MAGIC);
+        RawMemory.putInt(at, crc + salt);
+        RawMemory.putInt(at + 4, 0);
+        RawMemory.putLong(at + 8, SnapshotFormat.END_MAGIC);
         file.write(end, buffer.address(), SnapshotFormat.FOOTER_BYTES);
         file.setSize(end + SnapshotFormat.FOOTER_BYTES);
         file.sync();

@@ -1,6 +1,6 @@
 package io.synap.replication.snapshot;
 
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.ImageOverrunException;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.StateMachine;
@@ -9,7 +9,7 @@ import io.synap.replication.files.FileErrors;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.files.StoredFile;
 import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.LogRoom;
+import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.OperationLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Snapshotter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Snapshotter.class);
-    private static final long LOOK_MILLIS = 1000;
+    private static final long POLL_MILLIS = 1000;
     private static final long FULL_PAUSE_NANOS = 3_000_000_000L;
     private static final long SMALL_LOG_BYTES = 1 << 20;
     /** The delay before the next attempt after a failure; it doubles with each further failure. */
@@ -54,13 +54,13 @@ public final class Snapshotter implements AutoCloseable {
     private volatile SnapshotOptions options;
     private final StateMachine machine;
     private final OperationLog log;
-    private final ManifestKeeper manifest;
+    private final ManifestStore manifest;
     private final Clock clock;
     private final RandomGenerator random;
     private final Thread thread;
     private final AtomicLong taken = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
-    private final AtomicLong looks = new AtomicLong();
+    private final AtomicLong polls = new AtomicLong();
     private final Object logSynced = new Object();
 
     // Guarded by this.
@@ -89,7 +89,7 @@ public final class Snapshotter implements AutoCloseable {
             SnapshotOptions options,
             StateMachine machine,
             OperationLog log,
-            ManifestKeeper manifest,
+            ManifestStore manifest,
             Clock clock,
             RandomGenerator random,
             long logBytes) {
@@ -104,7 +104,7 @@ public final class Snapshotter implements AutoCloseable {
         this.logBytesBefore = log.storedBytes() - logBytes;
         // The log found at the start has waited for a snapshot since the last one, whatever the number of restarts.
         this.appendedBefore = logBytes > 0 ? -1 : log.appended();
-        Manifest found = manifest.manifest();
+        StorageManifest found = manifest.manifest();
         long sinceMillis = found.snapshots().isEmpty()
                 ? found.histories().getFirst().startedMillis()
                 : found.snapshots().getFirst().takenMillis();
@@ -173,8 +173,8 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /** How often the thread has checked whether an automatic snapshot is due. */
-    long looks() {
-        return looks.get();
+    long polls() {
+        return polls.get();
     }
 
     public @Nullable Throwable lastFailure() {
@@ -210,7 +210,7 @@ public final class Snapshotter implements AutoCloseable {
      * Sets whether the log contains everything up to these sequences. Otherwise it is taken to contain what the state
      * does; but in a cluster the state can be ahead of the commit index, and no snapshot may show that.
      */
-    public void showOnly(Predicate<SequenceVector> contained) {
+    public void setCommitCheck(Predicate<SequenceVector> contained) {
         logged = contained;
     }
 
@@ -240,12 +240,12 @@ public final class Snapshotter implements AutoCloseable {
                 return next;
             }
             boolean due = isDue();
-            looks.incrementAndGet();
+            polls.incrementAndGet();
             if (due) {
                 return new Task(this::take, new CompletableFuture<>());
             }
             try {
-                wait(LOOK_MILLIS);
+                wait(POLL_MILLIS);
             } catch (InterruptedException e) {
                 LOG.warn("the snapshot thread was interrupted; no more snapshots are taken", e);
                 stopped = true;
@@ -265,7 +265,7 @@ public final class Snapshotter implements AutoCloseable {
         long grown = log.storedBytes() - logBytesBefore;
         long retryNanos = RETRY_NANOS * Math.min(failuresInARow, RETRY_PAUSES_MAX);
         return grown >= options.logBytes()
-                || makesRoom(grown)
+                || freesDiskSpace(grown)
                 || (retryNanos > 0 && nanos() - lastNanos >= retryNanos)
                 || (options.intervalMillis() > 0
                         && log.appended() != appendedBefore
@@ -277,8 +277,8 @@ public final class Snapshotter implements AutoCloseable {
      * that a snapshot needs before it reaches the normal size. On a full disk, snapshots free space after data was
      * deleted. This takes two of them, because the log after the previous snapshot is kept.
      */
-    private boolean makesRoom(long grown) {
-        if (log.room() != LogRoom.ENOUGH) {
+    private boolean freesDiskSpace(long grown) {
+        if (log.capacity() != LogCapacity.ENOUGH) {
             boolean changed = lastFailure == null || log.appended() != appendedBefore;
             return changed && nanos() - lastNanos >= FULL_PAUSE_NANOS;
         }
@@ -348,7 +348,7 @@ public final class Snapshotter implements AutoCloseable {
         Path aside = directory.resolve(number + SnapshotFormat.WRITING_SUFFIX);
         SnapshotInfo info;
         try {
-            info = writeAside(aside, number, takenMillis);
+            info = writeTemporary(aside, number, takenMillis);
             awaitOperations(info.sequences());
             awaitLog(log.appended());
             files.rename(aside, info.path(directory));
@@ -361,7 +361,7 @@ public final class Snapshotter implements AutoCloseable {
         return info;
     }
 
-    private Manifest list(SnapshotInfo info) throws IOException {
+    private StorageManifest list(SnapshotInfo info) throws IOException {
         long segment = log.storedSynced().segment();
         try {
             return manifest.change(m -> m.withSnapshot(info).withSegmentAtLeast(segment));
@@ -374,7 +374,7 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
-    private SnapshotInfo writeAside(Path aside, long number, long takenMillis) throws IOException {
+    private SnapshotInfo writeTemporary(Path aside, long number, long takenMillis) throws IOException {
         if (files.exists(aside)) {
             files.delete(aside);
         }
@@ -382,7 +382,7 @@ public final class Snapshotter implements AutoCloseable {
                 SnapshotWriter writer = new SnapshotWriter(file, random.nextInt(), throttle())) {
             var history = manifest.manifest().history().id();
             writer.begin(number, history, takenMillis);
-            for (int shard = 0; shard < Slots.SHARDS; shard++) {
+            for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
                 writeShard(writer, shard);
             }
             long bytes = writer.end();
@@ -412,7 +412,7 @@ public final class Snapshotter implements AutoCloseable {
             synchronized (logSynced) {
                 while (!logged.test(sequences)) {
                     failIfStopped();
-                    logSynced.wait(LOOK_MILLIS);
+                    logSynced.wait(POLL_MILLIS);
                 }
             }
         } catch (InterruptedException e) {
@@ -436,7 +436,7 @@ public final class Snapshotter implements AutoCloseable {
                         throw new IOException("the log failed", log.failure());
                     }
                     failIfStopped();
-                    logSynced.wait(LOOK_MILLIS);
+                    logSynced.wait(POLL_MILLIS);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -455,8 +455,8 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
-    private Throttle throttle() {
-        return new Throttle(options.bytesPerSecond(), this::isStopped);
+    private SnapshotThrottle throttle() {
+        return new SnapshotThrottle(options.bytesPerSecond(), this::isStopped);
     }
 
     private synchronized boolean isStopped() {
@@ -470,7 +470,7 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /** Deletes snapshots that are not in the manifest, and log segments that no snapshot needs. */
-    private void retire(Manifest now) throws IOException {
+    private void retire(StorageManifest now) throws IOException {
         SnapshotFiles.retire(files, directory, now);
         // If there is only one snapshot, the alternative is an empty state and the whole log.
         SequenceVector needed = now.snapshots().size() < 2

@@ -1,21 +1,21 @@
 package io.synap.replication.consensus;
 
-import static io.synap.replication.Conditions.awaitTrue;
+import static io.synap.replication.AwaitConditions.awaitTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.replication.FakeState;
-import io.synap.replication.Operations;
+import io.synap.replication.FakeStateMachine;
+import io.synap.replication.TestOperations;
 import io.synap.replication.TestNode;
 import io.synap.replication.backup.Backup;
 import io.synap.replication.backup.BackupReport;
-import io.synap.replication.files.DiskFiles;
+import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.AgreedLog;
+import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.FsyncPolicy;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -54,25 +54,25 @@ final class ClusterRecoveryTest {
     @TempDir
     Path folder;
 
-    private final FileStore files = new DiskFiles();
+    private final FileStore files = new DiskFileStore();
 
     @BeforeAll
     static void loseMajority() throws IOException {
         List<byte[]> entries = new CopyOnWriteArrayList<>();
         try (TestNode node = open(original);
-                AgreedLog log = new AgreedLog(node.log(), RaftLogTail.LOG_OPTIONS, SequenceVector.ZERO, 0);
+                ReplicatedLog log = new ReplicatedLog(node.log(), RaftLogTail.LOG_OPTIONS, SequenceVector.ZERO, 0);
                 NativeBuffer buffer = new NativeBuffer(2 * LARGE_BYTES)) {
-            log.lead(1, entries::add);
+            log.becomeLeader(1, entries::add);
             int[] sizes = {1, LARGE_BYTES, 1, LARGE_BYTES};
             int[] entriesAfter = {1, 3, 4, 5};
             for (int i = 0; i < sizes.length; i++) {
-                int length = OperationCodec.encode(Operations.set("key" + i, new byte[sizes[i]]), buffer.address());
+                int length = OperationCodec.encode(TestOperations.set("key" + i, new byte[sizes[i]]), buffer.address());
                 log.append(SHARD, i + 1, 1_000L * (i + 1), buffer.address(), length);
-                log.nudge();
+                log.endBatch();
                 int expected = entriesAfter[i];
                 awaitTrue(() -> entries.size() == expected);
                 if (i == 0) {
-                    log.agreed(1, entries.getFirst(), _ -> {});
+                    log.applyCommitted(1, entries.getFirst(), _ -> {});
                 }
             }
         }
@@ -82,7 +82,7 @@ final class ClusterRecoveryTest {
     }
 
     private static TestNode open(Path directory) throws IOException {
-        return new TestNode(directory, new DiskFiles(), TestNode.options(FsyncPolicy.OS), System.nanoTime());
+        return new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), System.nanoTime());
     }
 
     private static long operations(Path directory) throws IOException {
@@ -101,7 +101,7 @@ final class ClusterRecoveryTest {
     }
 
     private static ClusterRecovery recovery(FileStore store, Path directory) throws IOException {
-        return new ClusterRecovery(store, directory, new FakeState(), Clock.systemUTC(), new SecureRandom());
+        return new ClusterRecovery(store, directory, new FakeStateMachine(), Clock.systemUTC(), new SecureRandom());
     }
 
     private static void recover(FileStore store, Path directory) throws IOException {
@@ -111,7 +111,7 @@ final class ClusterRecoveryTest {
     }
 
     private RaftGroupId id(Path directory) throws IOException {
-        return Objects.requireNonNull(Consensus.idOf(files, directory));
+        return Objects.requireNonNull(RaftNode.clusterIdOf(files, directory));
     }
 
     @Test
@@ -130,7 +130,7 @@ final class ClusterRecoveryTest {
     @Test
     void aDamagedTailIsReportedAndUsedUpToTheDamage() throws IOException {
         Path survivor = survivor("a");
-        Path file = EntryFile.after(survivor.resolve(Place.FOLDER), -1).getFirst();
+        Path file = RaftLogSegment.after(survivor.resolve(AppliedIndex.RAFT_DIRECTORY), -1).getFirst();
         byte[] bytes = Files.readAllBytes(file);
         bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("key2")] ^= 1;
         Files.write(file, bytes);
@@ -144,9 +144,9 @@ final class ClusterRecoveryTest {
     @Test
     void thePlanSaysWhatIsMissingAndKeepsTheMember() throws IOException {
         Path survivor = survivor("a");
-        Roll roll = new Roll();
-        roll.confirms("b", 11);
-        roll.keep(files, Consensus.folder(survivor, id(survivor)));
+        MatchIndexes matchIndexes = new MatchIndexes();
+        matchIndexes.acknowledge("b", 11);
+        matchIndexes.write(files, RaftNode.folder(survivor, id(survivor)));
 
         try (ClusterRecovery recovery = recovery(files, survivor)) {
             ClusterRecovery.Plan plan = recovery.plan(null, List.of());
@@ -169,17 +169,17 @@ final class ClusterRecoveryTest {
                 break;
             }
             assertThat(failure).hasStackTraceContaining("the disk has failed");
-            if (Files.exists(survivor.resolve(Fence.RECOVERING))) {
+            if (Files.exists(survivor.resolve(RecoveryFence.RECOVERING))) {
                 interrupted++;
-                assertThatThrownBy(() -> Fence.ensureOpen(files, survivor)).hasMessageContaining("was interrupted");
+                assertThatThrownBy(() -> RecoveryFence.ensureOpen(files, survivor)).hasMessageContaining("was interrupted");
             } else if (id(survivor).equals(id(original))) {
                 assertThat(operations(survivor)).as("step %d", step).isOne();
             }
 
             recover(files, survivor);
 
-            Fence.ensureOpen(files, survivor);
-            assertThat(Fence.supersedes(id(survivor), id(original))).isTrue();
+            RecoveryFence.ensureOpen(files, survivor);
+            assertThat(RecoveryFence.supersedes(id(survivor), id(original))).isTrue();
             assertThat(operations(survivor)).as("step %d", step).isEqualTo(3);
         }
         assertThat(interrupted).isGreaterThan(5);
@@ -206,7 +206,7 @@ final class ClusterRecoveryTest {
         try (ClusterRecovery again = recovery(files, first)) {
             assertThatThrownBy(() -> again.plan(null, List.of())).hasMessageContaining("was recovered already");
         }
-        assertThatThrownBy(() -> Fence.ensureOnlyRecovery(id(second), Map.of("a", id(first))))
+        assertThatThrownBy(() -> RecoveryFence.ensureOnlyRecovery(id(second), Map.of("a", id(first))))
                 .hasMessageContaining("a is its member");
     }
 
@@ -214,32 +214,32 @@ final class ClusterRecoveryTest {
     void onlyALaterGenerationOfTheSameClusterFences() {
         Random random = new Random(1);
         RaftGroupId first = RaftGroupId.randomId();
-        RaftGroupId second = Fence.next(first, random);
+        RaftGroupId second = RecoveryFence.next(first, random);
 
-        assertThat(Fence.supersedes(Fence.next(second, random), first)).isTrue();
-        assertThat(Fence.supersedes(first, second)).isFalse();
-        assertThat(Fence.next(first, random)).isNotEqualTo(second).matches(twin -> !Fence.supersedes(twin, second));
-        assertThat(Fence.supersedes(Fence.next(RaftGroupId.randomId(), random), first))
+        assertThat(RecoveryFence.supersedes(RecoveryFence.next(second, random), first)).isTrue();
+        assertThat(RecoveryFence.supersedes(first, second)).isFalse();
+        assertThat(RecoveryFence.next(first, random)).isNotEqualTo(second).matches(twin -> !RecoveryFence.supersedes(twin, second));
+        assertThat(RecoveryFence.supersedes(RecoveryFence.next(RaftGroupId.randomId(), random), first))
                 .isFalse();
     }
 
     @Test
     @Tag("ci")
     void aFormerMajorityThatStillRunsIsFenced() throws IOException {
-        List<Member> listed = LocalMember.threeOnFreePorts();
-        List<LocalMember> running = new ArrayList<>();
+        List<ClusterMember> listed = InProcessRaftMember.threeOnFreePorts();
+        List<InProcessRaftMember> running = new ArrayList<>();
         try {
-            for (Member each : listed) {
-                running.add(new LocalMember(listed, each.name(), folder));
+            for (ClusterMember each : listed) {
+                running.add(new InProcessRaftMember(listed, each.name(), folder));
             }
             awaitTrue(60, () -> running.stream().allMatch(each -> each.term > 0 || each.leader != null));
             running.removeFirst().close();
             recover(files, folder.resolve("a"));
 
-            try (LocalMember recovered = new LocalMember(listed, "a", folder)) {
+            try (InProcessRaftMember recovered = new InProcessRaftMember(listed, "a", folder)) {
                 while (!running.isEmpty()) {
                     awaitTrue(60, () -> running.stream().anyMatch(each -> each.failure != null));
-                    LocalMember stopped = running.stream()
+                    InProcessRaftMember stopped = running.stream()
                             .filter(each -> each.failure != null)
                             .findFirst()
                             .orElseThrow();
@@ -251,7 +251,7 @@ final class ClusterRecoveryTest {
                 assertThat(recovered.failure).isNull();
             }
         } finally {
-            for (LocalMember each : running) {
+            for (InProcessRaftMember each : running) {
                 each.close();
             }
         }

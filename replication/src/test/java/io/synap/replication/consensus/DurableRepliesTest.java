@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.files.SimulatedFileStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A member promises the others only what is on its disk. */
 final class DurableRepliesTest {
 
-    private final SimulatedFiles files = new SimulatedFiles();
+    private final SimulatedFileStore files = new SimulatedFileStore();
     private final List<Path> synced = new ArrayList<>();
     private long millis;
 
@@ -40,25 +40,25 @@ final class DurableRepliesTest {
 
     @Test
     void entriesThatWaitForTheDiskAreNotConfirmed() {
-        assertThat(Replies.limited(confirms(9, 5), 9, 5)).isEqualTo(confirms(9, 5));
-        AppendEntriesReplyProto reply = Replies.limited(confirms(9, 5), 7, 5);
+        assertThat(DurableReplyInterceptor.limited(confirms(9, 5), 9, 5)).isEqualTo(confirms(9, 5));
+        AppendEntriesReplyProto reply = DurableReplyInterceptor.limited(confirms(9, 5), 7, 5);
         assertThat(reply.getResult()).isEqualTo(AppendResult.INCONSISTENCY);
         assertThat(reply.getNextIndex()).isEqualTo(8);
     }
 
     @Test
-    void aMemberReportsOnlyAgreedEntriesThatItsDiskHas() {
-        assertThat(Replies.limited(confirms(-1, 20), 7, 7)).isEqualTo(confirms(-1, 7));
+    void aMemberReportsOnlyCommittedEntriesThatItsDiskHas() {
+        assertThat(DurableReplyInterceptor.limited(confirms(-1, 20), 7, 7)).isEqualTo(confirms(-1, 7));
     }
 
     private Path current() {
         return data.resolve("consensus/group/current");
     }
 
-    private EntryFolder open() throws IOException {
+    private RaftDirectorySyncer open() throws IOException {
         Files.createDirectories(current());
         files.failSyncs(path -> !synced.add(path));
-        return new EntryFolder(files, current(), () -> TimeUnit.MILLISECONDS.toNanos(millis));
+        return new RaftDirectorySyncer(files, current(), () -> TimeUnit.MILLISECONDS.toNanos(millis));
     }
 
     @Test
@@ -70,7 +70,7 @@ final class DurableRepliesTest {
     @ParameterizedTest
     @CsvSource({"1001, 21", "1000, 2001"})
     void aFolderIsSyncedUntilAFurtherChangeWouldGiveItAnotherTime(long time, long tick) throws IOException {
-        EntryFolder folder = open();
+        RaftDirectorySyncer folder = open();
         for (int change = 1; change <= 2; change++) {
             Files.setLastModifiedTime(current(), FileTime.fromMillis(time * change));
             synced.clear();
@@ -84,7 +84,7 @@ final class DurableRepliesTest {
 
     @Test
     void aFailedSyncDoesNotCount() throws IOException {
-        EntryFolder folder = open();
+        RaftDirectorySyncer folder = open();
         assertThatCode(folder::sync).doesNotThrowAnyException();
         files.failSyncs(path -> true);
         millis += 60_000;

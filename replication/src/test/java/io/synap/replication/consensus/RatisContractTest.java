@@ -1,12 +1,12 @@
 package io.synap.replication.consensus;
 
-import static io.synap.replication.Conditions.awaitTrue;
+import static io.synap.replication.AwaitConditions.awaitTrue;
 import static io.synap.replication.consensus.ScriptedFollower.LEADER;
 import static io.synap.replication.consensus.ScriptedFollower.RIVAL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.replication.log.AgreedLog;
+import io.synap.replication.log.ReplicatedLog;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Pins the behaviour of Ratis that {@link TermGuard} and the read lease rely on, and the faults that the guard prevents. Check
+ * Pins the behaviour of Ratis that {@link RaftTermGuard} and the read lease rely on, and the faults that the guard prevents. Check
  * decision 59 if one of these tests fails with another version of Ratis.
  */
 @Timeout(120)
@@ -189,7 +189,7 @@ final class RatisContractTest {
                 .getServerReply()
                 .getSuccess());
 
-        assertThat(System.nanoTime() - begin).isGreaterThanOrEqualTo(2 * AgreedLog.LEASE_NANOS_MAX);
+        assertThat(System.nanoTime() - begin).isGreaterThanOrEqualTo(2 * ReplicatedLog.LEASE_NANOS_MAX);
         assertThat(member.info().getCurrentTerm()).isOne();
     }
 

@@ -34,7 +34,7 @@ final class ScriptedFollower extends BaseStateMachine {
     /** A flush or a truncation ends only when this is complete. */
     volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
 
-    private final List<Member> members = LocalMember.threeOnFreePorts();
+    private final List<ClusterMember> members = InProcessRaftMember.threeOnFreePorts();
 
     ScriptedFollower(Path directory) throws IOException {
         this(directory, false);
@@ -42,19 +42,19 @@ final class ScriptedFollower extends BaseStateMachine {
 
     /** Without an election timeout, it stays a follower however long the test takes. */
     ScriptedFollower(Path directory, boolean electionTimeout) throws IOException {
-        RaftProperties properties = Consensus.properties(directory, "127.0.0.1", members.getFirst());
+        RaftProperties properties = RaftNode.properties(directory, "127.0.0.1", members.getFirst());
         if (!electionTimeout) {
             properties.set(RaftServerConfigKeys.Rpc.TIMEOUT_MIN_KEY, "1h");
             properties.set(RaftServerConfigKeys.Rpc.TIMEOUT_MAX_KEY, "2h");
             properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MIN_KEY, "1h");
             properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MAX_KEY, "2h");
         }
-        TermGuard guard = new TermGuard(_ -> {});
+        RaftTermGuard guard = new RaftTermGuard(_ -> {});
         Parameters parameters = new Parameters();
-        parameters.put(EntryTransport.GUARD, guard, TermGuard.class);
+        parameters.put(RaftTransport.GUARD, guard, RaftTermGuard.class);
         ratis = RaftServer.newBuilder()
                 .setServerId(members.getFirst().id())
-                .setGroup(RaftGroup.valueOf(id, Group.peers(members)))
+                .setGroup(RaftGroup.valueOf(id, RaftGroupClient.peers(members)))
                 .setStateMachine(this)
                 .setParameters(parameters)
                 .setProperties(properties)

@@ -1,27 +1,27 @@
 package io.synap.replication.consensus;
 
-import io.synap.engine.Engine;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
-import io.synap.engine.family.Outcome;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.AccessTracking;
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.state.Sample;
-import io.synap.replication.Persistence;
+import io.synap.protocol.state.DigestSample;
+import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.clock.ClusterTime;
-import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.AgreedLog;
+import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.RecordBuilder;
-import io.synap.replication.log.StateCheck;
+import io.synap.replication.log.ShardDigest;
 import io.synap.replication.shipping.ClientPorts;
 import io.synap.replication.snapshot.SnapshotOptions;
 import java.io.IOException;
@@ -42,7 +42,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of an {@link AgreementSimulation}: the real engine, logs and recovery on a simulated disk, and its Raft
+ * A member of an {@link RaftSimulation}: the real engine, logs and recovery on a simulated disk, and its Raft
  * state. Confined to one thread.
  */
 final class SimulatedMember {
@@ -55,7 +55,7 @@ final class SimulatedMember {
 
     private static final Path DIRECTORY = Path.of("/data");
     /** Nobody else, because the world carries the entries. */
-    static final Group ALONE = new Group(List.of(new Member("a", "127.0.0.1:1")), null);
+    static final RaftGroupClient ALONE = new RaftGroupClient(List.of(new ClusterMember("a", "127.0.0.1:1")), null);
 
     private static final LogOptions LOG =
             new LogOptions(FsyncPolicy.OS, 64 << 10, 4 << 10, 4, 256 << 10, 48 << 10, 1_000).inSteps();
@@ -71,17 +71,17 @@ final class SimulatedMember {
     int applied;
     final List<Awaited> waiting = new ArrayList<>();
 
-    private final AgreementSimulation world;
+    private final RaftSimulation world;
     private final Random random;
-    private final SimulatedFiles files = new SimulatedFiles();
+    private final SimulatedFileStore files = new SimulatedFileStore();
     private final NativeBuffer encoded = new NativeBuffer(64 << 10);
-    private final Outcome outcome = new Outcome();
-    private final long[] executed = new long[Slots.SHARDS];
-    private final long[] positions = new long[Slots.SHARDS];
-    private @Nullable Engine engine;
-    private @Nullable Persistence persistence;
-    private @Nullable AgreedLog log;
-    private @Nullable AgreedState state;
+    private final OperationOutcome outcome = new OperationOutcome();
+    private final long[] executed = new long[HashSlots.SHARDS];
+    private final long[] positions = new long[HashSlots.SHARDS];
+    private @Nullable StorageEngine engine;
+    private @Nullable NodePersistence persistence;
+    private @Nullable ReplicatedLog log;
+    private @Nullable RaftStateMachine state;
     /** The term in which it may write; 0 if it may not. */
     long serves;
 
@@ -91,23 +91,23 @@ final class SimulatedMember {
 
     boolean restartWanted;
     /** Whether it does not lead any more, or an entry was refused, and it has not heard of that yet. */
-    boolean deposed;
+    boolean steppedDown;
 
-    SimulatedMember(AgreementSimulation world, String name, Random random) {
+    SimulatedMember(RaftSimulation world, String name, Random random) {
         this.world = world;
         this.name = name;
         this.random = random;
     }
 
-    Engine engine() {
+    StorageEngine engine() {
         return Objects.requireNonNull(engine);
     }
 
-    AgreedLog log() {
+    ReplicatedLog log() {
         return Objects.requireNonNull(log);
     }
 
-    private Persistence persistence() {
+    private NodePersistence persistence() {
         return Objects.requireNonNull(persistence);
     }
 
@@ -118,36 +118,36 @@ final class SimulatedMember {
     // --- Life ---
 
     void start() throws IOException {
-        Engine loaded = new Engine(new EngineOptions(1, AccessTracking.NONE, 1 << 20));
+        StorageEngine loaded = new StorageEngine(new EngineOptions(1, AccessTracking.NONE, 1 << 20));
         engine = loaded;
-        persistence = Persistence.open(
+        persistence = NodePersistence.open(
                 DIRECTORY,
                 new PersistenceOptions(LOG, new SnapshotOptions(96 << 10, 0, 0, 3), 1, true),
                 files,
                 loaded,
                 Clock.systemUTC(),
                 random);
-        AgreedLog agreed = new AgreedLog(persistence().log(), LOG, sequences(), 0);
+        ReplicatedLog agreed = new ReplicatedLog(persistence().log(), LOG, sequences(), 0);
         log = agreed;
-        persistence().snapshots().showOnly(shown -> shown.isWithin(agreed.sequences()));
-        agreed.onDeposed(reason -> {
+        persistence().snapshots().setCommitCheck(shown -> shown.isWithin(agreed.sequences()));
+        agreed.onStepDown(reason -> {
             serves = 0;
             restartWanted = true;
         });
         agreed.onCheck(this::compare);
-        state = new AgreedState(
-                ALONE, agreed, files, DIRECTORY, this::replay, new SilentOffice(), place -> standing(place, agreed));
-        Place place = Place.of(files, DIRECTORY);
-        applied = place == null ? 0 : Math.toIntExact(place.index());
+        state = new RaftStateMachine(
+                ALONE, agreed, files, DIRECTORY, this::replay, new NoOpRoleListener(), appliedIndex -> memberStatus(appliedIndex, agreed));
+        AppliedIndex appliedIndex = AppliedIndex.read(files, DIRECTORY);
+        applied = appliedIndex == null ? 0 : Math.toIntExact(appliedIndex.index());
         committed = applied;
         leads = false;
         serves = 0;
         restartWanted = false;
-        deposed = false;
+        steppedDown = false;
         Arrays.fill(positions, 0);
         world.note(name + " starts after entry " + applied);
-        for (int shard = 0; shard < Slots.SHARDS; shard++) {
-            world.agreed(shard, loaded.sequence(shard), loaded.shard(shard).digest());
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+            world.committed(shard, loaded.sequence(shard), loaded.shard(shard).digest());
         }
     }
 
@@ -189,10 +189,10 @@ final class SimulatedMember {
             persistence().snapshots().step();
         }
         if (random.nextInt(30) == 0) {
-            var _ = Objects.requireNonNull(state).keep();
+            var _ = Objects.requireNonNull(state).checkpoint();
         }
-        if (deposed && random.nextInt(100) == 0) {
-            log().depose(new IllegalStateException("another member may lead"));
+        if (steppedDown && random.nextInt(100) == 0) {
+            log().stepDown(new IllegalStateException("another member may lead"));
         }
     }
 
@@ -207,29 +207,29 @@ final class SimulatedMember {
             if (leads && entry.term() == term && serves == 0 && !restartWanted) {
                 // As ClusterMembership does, once everything before was applied.
                 serves = term;
-                log().lead(term, proposed -> world.propose(this, proposed));
+                log().becomeLeader(term, proposed -> world.propose(this, proposed));
             }
             return;
         }
-        AgreedState machine = Objects.requireNonNull(state);
+        RaftStateMachine machine = Objects.requireNonNull(state);
         var _ = machine.applyTransaction(transaction(machine, entry.term(), applied, content));
     }
 
     /** What a member without ports says about itself. */
-    static Standing standing(@Nullable Place place, AgreedLog log) {
-        return new Standing(
+    static MemberStatus memberStatus(@Nullable AppliedIndex appliedIndex, ReplicatedLog log) {
+        return new MemberStatus(
                 new ClientPorts(0, 0),
                 "",
                 0,
                 false,
                 new ClusterTime(0, 0, 0),
-                place,
+                appliedIndex,
                 log.sequences(),
-                new Setup("1", 1, 1, Map.of()));
+                new MemberCapabilities("1", 1, 1, Map.of()));
     }
 
     /** An entry as Ratis gives it to a member. */
-    static TransactionContext transaction(AgreedState machine, long term, long index, byte[] content) {
+    static TransactionContext transaction(RaftStateMachine machine, long term, long index, byte[] content) {
         return TransactionContext.newBuilder()
                 .setStateMachine(machine)
                 .setLogEntry(LogEntryProto.newBuilder()
@@ -244,7 +244,7 @@ final class SimulatedMember {
     private void replay(RecordBuilder record) {
         for (int i = 0; i < record.count(); i++) {
             engine().replay(record.shard(i), record.sequence(i), record.time(), record.operation(i));
-            world.agreed(
+            world.committed(
                     record.shard(i),
                     record.sequence(i),
                     engine().shard(record.shard(i)).digest());
@@ -255,14 +255,14 @@ final class SimulatedMember {
     // --- Comparisons ---
 
     /** Lets the other members compare a shard with that of this leader. */
-    void check(int index, Sample sample) {
-        if (serves != 0 && isUp() && log().hasRoom(StateCheck.BYTES)) {
+    void check(int index, DigestSample sample) {
+        if (serves != 0 && isUp() && log().hasCapacity(ShardDigest.BYTES)) {
             Shard shard = engine().shard(index);
-            log().append(new StateCheck(index, shard.sequence(), sample, shard.digest(sample), shard.time()));
+            log().append(new ShardDigest(index, shard.sequence(), sample, shard.digest(sample), shard.time()));
         }
     }
 
-    private void compare(StateCheck check) {
+    private void compare(ShardDigest check) {
         Shard shard = engine().shard(check.shard());
         if (shard.sequence() != check.sequence()) {
             throw new AssertionError(name + " compares another state");
@@ -278,10 +278,10 @@ final class SimulatedMember {
     void write(Operation operation) {
         long target = encoded.ensure(OperationCodec.encodedLengthMax(operation), 0);
         int length = OperationCodec.encode(operation, target);
-        if (serves == 0 || !isUp() || !log().hasRoom(length + 100L)) {
+        if (serves == 0 || !isUp() || !log().hasCapacity(length + 100L)) {
             return;
         }
-        int index = Slots.shardOf(EncodedOperation.key(target), EncodedOperation.keyLength(target));
+        int index = HashSlots.shardOf(EncodedOperation.key(target), EncodedOperation.keyLength(target));
         Shard shard = engine().shard(index);
         shard.lock();
         try {
@@ -298,9 +298,9 @@ final class SimulatedMember {
     }
 
     void read(int shard) {
-        if (serves != 0 && isUp() && log().hasRoom(100)) {
+        if (serves != 0 && isUp() && log().hasCapacity(100)) {
             long sequence = engine().sequence(shard);
-            long position = Math.max(positions[shard], log().proof());
+            long position = Math.max(positions[shard], log().readBarrier());
             waiting.add(new Awaited(serves, shard, sequence, position, world.confirmed(shard)));
         }
     }

@@ -1,6 +1,6 @@
 package io.synap.replication.files;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -124,13 +124,13 @@ final class SimulatedFile implements StoredFile {
         }
     }
 
-    private final SimulatedFiles files;
+    private final SimulatedFileStore files;
     private final Path path;
     private final Content content;
     private final int epoch;
     private final boolean writable;
 
-    SimulatedFile(SimulatedFiles files, Path path, Content content, int epoch, boolean writable) {
+    SimulatedFile(SimulatedFileStore files, Path path, Content content, int epoch, boolean writable) {
         this.files = files;
         this.path = path;
         this.content = content;
@@ -148,7 +148,7 @@ final class SimulatedFile implements StoredFile {
 
     @Override
     public void write(long position, long address, long length) throws IOException {
-        byte[] bytes = Memory.toArray(address, (int) length);
+        byte[] bytes = RawMemory.toArray(address, (int) length);
         synchronized (files) {
             checkWritable();
             try {
@@ -177,9 +177,9 @@ final class SimulatedFile implements StoredFile {
                 long part = Math.min(SECTOR - at % SECTOR, count - done);
                 byte[] sector = content.sectors.get(at / SECTOR);
                 if (sector == null) {
-                    Memory.fill(address + done, part, (byte) 0);
+                    RawMemory.fill(address + done, part, (byte) 0);
                 } else {
-                    Memory.copy(sector, (int) (at % SECTOR), address + done, (int) part);
+                    RawMemory.copy(sector, (int) (at % SECTOR), address + done, (int) part);
                 }
                 done += part;
             }

@@ -1,12 +1,12 @@
 package io.synap.replication.log;
 
-import static io.synap.replication.Conditions.awaitTrue;
+import static io.synap.replication.AwaitConditions.awaitTrue;
 
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.replication.Operations;
+import io.synap.replication.TestOperations;
 import io.synap.replication.TestNode;
 import io.synap.replication.files.NativeBuffer;
-import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
 import java.io.IOException;
@@ -25,7 +25,7 @@ final class RequestedSyncTest {
         LogOptions options = new LogOptions(policy, 16 << 10, 1 << 10, 4, 32 << 10, 8 << 10, 3_600_000);
         try (NativeBuffer operation = new NativeBuffer(1 << 10);
                 OperationLog log = LogFiles.open(
-                        new SimulatedFiles(),
+                        new SimulatedFileStore(),
                         TestNode.DIRECTORY,
                         options,
                         HistoryId.random(new Random(1)),
@@ -34,7 +34,7 @@ final class RequestedSyncTest {
                         SequenceVector.ZERO,
                         Clock.systemUTC(),
                         new Random(2))) {
-            int length = OperationCodec.encode(Operations.set("key", new byte[100]), operation.address());
+            int length = OperationCodec.encode(TestOperations.set("key", new byte[100]), operation.address());
             RecordBuilder slow = new RecordBuilder().begin(1).add(1, 1, operation.address(), length);
             long claimed = log.ring.claim((int) slow.bytes());
             long position = log.append(2, 1, 1, operation.address(), length);
@@ -42,7 +42,7 @@ final class RequestedSyncTest {
             awaitTrue(() -> !log.syncWanted);
             slow.writeTo(log.ring.address(claimed));
             log.ring.publish(claimed, slow.bytes());
-            log.nudge();
+            log.endBatch();
             awaitTrue(() -> log.synced() >= position);
         }
     }

@@ -1,10 +1,10 @@
 package io.synap.replication.log;
 
-import static io.synap.replication.Conditions.awaitTrue;
+import static io.synap.replication.AwaitConditions.awaitTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.replication.TestNode;
-import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.files.SimulatedFileStore;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The log tells how long it has been waiting for a disk that hangs. */
 final class StalledDiskTest {
 
-    private final SimulatedFiles files = new SimulatedFiles();
+    private final SimulatedFileStore files = new SimulatedFileStore();
 
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)

@@ -6,7 +6,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /** A link within the process: two ends, each of which receives what the other one sends. Thread-safe. */
-public final class MemoryLink implements Link {
+public final class MemoryLink implements ReplicationLink {
     private static final class Shared {
         private volatile boolean closed;
     }

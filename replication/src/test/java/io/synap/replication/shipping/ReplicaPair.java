@@ -2,15 +2,15 @@ package io.synap.replication.shipping;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.Slots;
-import io.synap.replication.Conditions;
+import io.synap.protocol.HashSlots;
+import io.synap.replication.AwaitConditions;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.TestNode;
-import io.synap.replication.clock.KeptTime;
-import io.synap.replication.copy.Following;
+import io.synap.replication.clock.PersistedClock;
+import io.synap.replication.copy.ReplicaOfState;
 import io.synap.replication.copy.HashSeed;
-import io.synap.replication.copy.IncomingCopy;
-import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.copy.FullSyncReceiver;
+import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.RecordBuilder;
@@ -30,16 +30,16 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaPair implements AutoCloseable {
     static final Path REPLICA = Path.of("/replica");
     private static final long STEP_NANOS = 2_000_000;
-    private static final Following FOLLOWING =
-            new Following("primary:15600", "primary:15600", false, SequenceVector.ZERO);
+    private static final ReplicaOfState FOLLOWING =
+            new ReplicaOfState("primary:15600", "primary:15600", false, SequenceVector.ZERO);
 
-    final SimulatedFiles primaryFiles = new SimulatedFiles();
-    final SimulatedFiles replicaFiles = new SimulatedFiles();
+    final SimulatedFileStore primaryFiles = new SimulatedFileStore();
+    final SimulatedFileStore replicaFiles = new SimulatedFileStore();
     final Random random;
     TestNode primary;
     TestNode replica;
-    Replicas replicas;
-    Follower follower;
+    ReplicaRegistry replicas;
+    ReplicationReceiver follower;
     boolean replaces;
     FsyncPolicy replicaFsync = FsyncPolicy.EVERYSEC;
     String secret = "shared";
@@ -52,9 +52,9 @@ final class ReplicaPair implements AutoCloseable {
     /** The monotonic clock. Only steps and the test advance it. */
     private final AtomicLong nanos = new AtomicLong(System.nanoTime());
 
-    private final Timing timing = new Timing(nanos::get, System::currentTimeMillis);
-    private @Nullable ReplicaFeed feed;
-    private List<Message> greeting = List.of();
+    private final ReplicationClocks timing = new ReplicationClocks(nanos::get, System::currentTimeMillis);
+    private @Nullable ReplicationSender feed;
+    private List<ReplicationMessage> greeting = List.of();
 
     ReplicaPair(long seed) throws IOException {
         random = new Random(seed);
@@ -63,23 +63,23 @@ final class ReplicaPair implements AutoCloseable {
         follower = follow();
     }
 
-    void openPrimary(SimulatedFiles files) throws IOException {
+    void openPrimary(SimulatedFileStore files) throws IOException {
         primary = new TestNode(TestNode.DIRECTORY, files, TestNode.options(FsyncPolicy.EVERYSEC), random.nextLong());
-        replicas = new Replicas(source(primary, 1), timing);
+        replicas = new ReplicaRegistry(source(primary, 1), timing);
     }
 
-    void reopenPrimary(SimulatedFiles files) throws IOException {
+    void reopenPrimary(SimulatedFileStore files) throws IOException {
         cut();
         primary.close();
         openPrimary(files);
     }
 
     /** Instead of the primary, something answers that sends these messages. */
-    void greetsWith(Message... messages) {
+    void greetsWith(ReplicationMessage... messages) {
         greeting = List.of(messages);
     }
 
-    private Source source(TestNode node, long seed) {
+    private ReplicationStorage source(TestNode node, long seed) {
         return node.persistence().source(seed);
     }
 
@@ -92,17 +92,17 @@ final class ReplicaPair implements AutoCloseable {
                 random.nextLong());
     }
 
-    private Follower follow() throws IOException {
-        Following following = Following.at(replicaFiles, REPLICA, FOLLOWING.primary());
+    private ReplicationReceiver follow() throws IOException {
+        ReplicaOfState following = ReplicaOfState.at(replicaFiles, REPLICA, FOLLOWING.primary());
         if (replaces) {
             following = following.changed(FOLLOWING.primary(), true);
         }
         long seed = HashSeed.of(replicaFiles, REPLICA, random);
-        return new Follower(
+        return new ReplicationReceiver(
                 source(replica, seed),
                 new Node(),
                 new ReplicaOptions(
-                        new Secret("shared"),
+                        new ReplicationSecret("shared"),
                         "replica",
                         new ClientPorts(3, 4),
                         Long.toString(random.nextLong()),
@@ -115,19 +115,19 @@ final class ReplicaPair implements AutoCloseable {
                 false);
     }
 
-    private Link connect() {
+    private ReplicationLink connect() {
         MemoryLink[] ends = MemoryLink.pair("replica", "primary");
         if (!greeting.isEmpty()) {
-            greeting.forEach(new MessageChannel(ends[1])::send);
+            greeting.forEach(new ReplicationChannel(ends[1])::send);
             return ends[0];
         }
         byte[] nonce = new byte[32];
         random.nextBytes(nonce);
-        feed = new ReplicaFeed(
+        feed = new ReplicationSender(
                 source(primary, 1),
                 replicas,
                 new PrimaryOptions(
-                        new Secret(secret),
+                        new ReplicationSecret(secret),
                         () -> rate,
                         () -> false,
                         () -> "primary",
@@ -141,7 +141,7 @@ final class ReplicaPair implements AutoCloseable {
 
     /** Runs both sides until the condition is true. */
     void runUntil(BooleanSupplier condition) {
-        Conditions.awaitTrue(120, () -> {
+        AwaitConditions.awaitTrue(120, () -> {
             step();
             return condition.getAsBoolean();
         });
@@ -149,7 +149,7 @@ final class ReplicaPair implements AutoCloseable {
 
     void step() {
         long wait = follower.step();
-        ReplicaFeed open = feed;
+        ReplicationSender open = feed;
         if (open == null) {
             // The replica waits before it connects again.
             pass(wait);
@@ -174,7 +174,7 @@ final class ReplicaPair implements AutoCloseable {
 
     /** The network cuts the link. */
     void cut() {
-        ReplicaFeed open = feed;
+        ReplicationSender open = feed;
         feed = null;
         if (open != null) {
             try {
@@ -186,7 +186,7 @@ final class ReplicaPair implements AutoCloseable {
     }
 
     boolean isSame() {
-        for (int shard = 0; shard < Slots.SHARDS; shard++) {
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             if (!primary.state().content(shard).equals(replica.state().content(shard))) {
                 return false;
             }
@@ -210,7 +210,7 @@ final class ReplicaPair implements AutoCloseable {
         primary.close();
     }
 
-    private final class Node implements ReplicaNode {
+    private final class Node implements ReplicaCallbacks {
         @Override
         public void replay(RecordBuilder record) {
             for (int i = 0; i < record.count(); i++) {
@@ -232,7 +232,7 @@ final class ReplicaPair implements AutoCloseable {
 
         @Override
         public void complete() {
-            IncomingCopy.forgetReplaced(replicaFiles, REPLICA);
+            FullSyncReceiver.deleteReplaced(replicaFiles, REPLICA);
             shown = true;
         }
 
@@ -251,8 +251,8 @@ final class ReplicaPair implements AutoCloseable {
         }
 
         @Override
-        public KeptTime timeOf(long stateMillis, OptionalLong offsetMillis) {
-            return new KeptTime("boot", stateMillis, 0);
+        public PersistedClock timeOf(long stateMillis, OptionalLong offsetMillis) {
+            return new PersistedClock("boot", stateMillis, 0);
         }
     }
 }

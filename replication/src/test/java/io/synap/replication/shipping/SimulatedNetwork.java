@@ -100,7 +100,7 @@ final class SimulatedNetwork {
     }
 
     /** One end of a link. */
-    final class End implements Link {
+    final class End implements ReplicationLink {
         private final String own;
         private final String peer;
         private final boolean forges;

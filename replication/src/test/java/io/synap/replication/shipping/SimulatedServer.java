@@ -1,24 +1,24 @@
 package io.synap.replication.shipping;
 
-import io.synap.engine.Engine;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
-import io.synap.engine.family.Outcome;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.AccessTracking;
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.SystemOperation;
 import io.synap.protocol.state.StateMachine;
-import io.synap.replication.Persistence;
+import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
-import io.synap.replication.clock.KeptTime;
-import io.synap.replication.copy.Following;
+import io.synap.replication.clock.PersistedClock;
+import io.synap.replication.copy.ReplicaOfState;
 import io.synap.replication.copy.HashSeed;
-import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.LogPosition;
@@ -40,7 +40,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A server of a {@link Simulation}: the real engine, log and replication on a simulated disk. Confined to one thread. */
+/** A server of a {@link ReplicationSimulation}: the real engine, log and replication on a simulated disk. Confined to one thread. */
 final class SimulatedServer {
     enum Role {
         PRIMARY,
@@ -56,26 +56,26 @@ final class SimulatedServer {
     private static final int ADVANCED_MAX = 3;
 
     final String name;
-    SimulatedFiles files = new SimulatedFiles();
-    private final Simulation world;
+    SimulatedFileStore files = new SimulatedFileStore();
+    private final ReplicationSimulation world;
     private final Random random;
     private final NativeBuffer encoded = new NativeBuffer(64 << 10);
     private final RecordBuilder record = new RecordBuilder();
     /** Each lets the disk return the right bit again. */
     private final List<Runnable> misread = new ArrayList<>();
 
-    private final Outcome outcome = new Outcome();
-    private final List<ReplicaFeed> feeds = new ArrayList<>();
+    private final OperationOutcome outcome = new OperationOutcome();
+    private final List<ReplicationSender> feeds = new ArrayList<>();
     private final String configured;
     private String followed = "";
     /** What the wall clock shows beside the virtual time; it jumps. */
     private long wallMillis;
 
-    private @Nullable Engine engine;
-    private @Nullable Persistence persistence;
-    private @Nullable Replicas replicas;
-    private @Nullable Follower follower;
-    private @Nullable Source fed;
+    private @Nullable StorageEngine engine;
+    private @Nullable NodePersistence persistence;
+    private @Nullable ReplicaRegistry replicas;
+    private @Nullable ReplicationReceiver follower;
+    private @Nullable ReplicationStorage fed;
     private boolean restartWanted;
     private boolean damaged;
     private boolean wiped;
@@ -85,7 +85,7 @@ final class SimulatedServer {
     @Nullable
     Throwable failure;
 
-    SimulatedServer(Simulation world, String name, String configured, Random random) {
+    SimulatedServer(ReplicationSimulation world, String name, String configured, Random random) {
         this.world = world;
         this.name = name;
         this.configured = configured;
@@ -98,44 +98,44 @@ final class SimulatedServer {
         return persistence != null;
     }
 
-    Persistence persistence() {
+    NodePersistence persistence() {
         return Objects.requireNonNull(persistence);
     }
 
-    Engine engine() {
+    StorageEngine engine() {
         return Objects.requireNonNull(engine);
     }
 
-    Replicas replicas() {
+    ReplicaRegistry replicas() {
         return Objects.requireNonNull(replicas);
     }
 
     void start() throws IOException {
-        Following following = Following.at(files, DIRECTORY, configured);
+        ReplicaOfState following = ReplicaOfState.at(files, DIRECTORY, configured);
         long seed = HashSeed.of(files, DIRECTORY, random);
-        Engine state = new Engine(new EngineOptions(seed, AccessTracking.NONE, VALUE_BYTES_MAX));
-        StateMachine machine = world.bug == PlantedBug.SNAPSHOT_WITHOUT_LEASES ? new ForgetfulState(state) : state;
+        StorageEngine state = new StorageEngine(new EngineOptions(seed, AccessTracking.NONE, VALUE_BYTES_MAX));
+        StateMachine machine = world.bug == PlantedBug.SNAPSHOT_WITHOUT_LEASES ? new LossySnapshotStateMachine(state) : state;
         try {
-            persistence = Persistence.open(DIRECTORY, options(!following.isPrimary()), files, machine, clock(), random);
+            persistence = NodePersistence.open(DIRECTORY, options(!following.isPrimary()), files, machine, clock(), random);
         } catch (IOException | RuntimeException failed) {
             state.close();
             throw failed;
         }
-        HashSeed.keep(files, DIRECTORY, seed);
+        HashSeed.write(files, DIRECTORY, seed);
         engine = state;
-        Source source = persistence().source(seed);
-        fed = world.bug == PlantedBug.WRONG_BRANCH_CHECK ? Forgery.withoutBranches(source) : source;
-        Timing timing = new Timing(world.network::nanos, this::now);
-        replicas = new Replicas(source, timing);
+        ReplicationStorage source = persistence().source(seed);
+        fed = world.bug == PlantedBug.WRONG_BRANCH_CHECK ? MessageForger.withoutBranches(source) : source;
+        ReplicationClocks timing = new ReplicationClocks(world.network::nanos, this::now);
+        replicas = new ReplicaRegistry(source, timing);
         SequenceVector present = source.sequences();
         boolean complete = present.total() > 0 && following.completeAt().isWithin(present);
         role = following.isPrimary() ? Role.PRIMARY : complete ? Role.REPLICA : Role.LOADING;
         if (!following.isPrimary()) {
-            follower = new Follower(
+            follower = new ReplicationReceiver(
                     source,
                     new Node(),
                     new ReplicaOptions(
-                            new Secret(""),
+                            new ReplicationSecret(""),
                             name,
                             new ClientPorts(0, 0),
                             name + random.nextInt(),
@@ -224,7 +224,7 @@ final class SimulatedServer {
         misread.forEach(Runnable::run);
         misread.clear();
         world.network.cut(name);
-        for (ReplicaFeed feed : feeds) {
+        for (ReplicationSender feed : feeds) {
             close(feed);
         }
         feeds.clear();
@@ -242,7 +242,7 @@ final class SimulatedServer {
 
     /** As the command of an administrator. */
     void follow(String primary, boolean replace) throws IOException {
-        Following.at(files, DIRECTORY, configured).changed(primary, replace).keep(files, DIRECTORY);
+        ReplicaOfState.at(files, DIRECTORY, configured).changed(primary, replace).write(files, DIRECTORY);
         followed = primary;
         restartWanted = true;
     }
@@ -255,7 +255,7 @@ final class SimulatedServer {
         feeds.forEach(this::close);
         feeds.clear();
         persistence().promote();
-        Following.at(files, DIRECTORY, configured).changed("", false).keep(files, DIRECTORY);
+        ReplicaOfState.at(files, DIRECTORY, configured).changed("", false).write(files, DIRECTORY);
         followed = "";
         role = Role.PRIMARY;
     }
@@ -295,7 +295,7 @@ final class SimulatedServer {
     void wipe() {
         damaged = false;
         wiped = true;
-        files = new SimulatedFiles();
+        files = new SimulatedFileStore();
     }
 
     /** Whether its disk was replaced, and it has got no copy of a server with data since. */
@@ -344,7 +344,7 @@ final class SimulatedServer {
         persistence().snapshots().step();
     }
 
-    private boolean runs(ReplicaFeed feed) {
+    private boolean runs(ReplicationSender feed) {
         try {
             if (!feed.isOver()) {
                 var _ = feed.step();
@@ -357,7 +357,7 @@ final class SimulatedServer {
         return false;
     }
 
-    private void close(ReplicaFeed feed) {
+    private void close(ReplicationSender feed) {
         try {
             feed.close();
         } catch (IOException gone) {
@@ -366,20 +366,20 @@ final class SimulatedServer {
     }
 
     /** Accepts a replica. */
-    void accept(Link link) {
+    void accept(ReplicationLink link) {
         byte[] nonce = new byte[32];
         random.nextBytes(nonce);
-        feeds.add(new ReplicaFeed(
+        feeds.add(new ReplicationSender(
                 Objects.requireNonNull(fed),
                 replicas(),
                 new PrimaryOptions(
-                        new Secret(""),
+                        new ReplicationSecret(""),
                         () -> 0,
                         () -> role != Role.PRIMARY,
                         () -> follower == null ? name : follower.path(),
                         () -> new ClientPorts(1, 2),
                         () -> {}),
-                new Timing(world.network::nanos, this::now),
+                new ReplicationClocks(world.network::nanos, this::now),
                 link,
                 nonce));
     }
@@ -392,7 +392,7 @@ final class SimulatedServer {
         long bytes = Stream.of(operations)
                 .mapToLong(OperationCodec::encodedLengthMax)
                 .sum();
-        if (!persistence().log().hasRoom(bytes + 100L)) {
+        if (!persistence().log().hasCapacity(bytes + 100L)) {
             return null;
         }
         long target = encoded.ensure(bytes, 0);
@@ -401,7 +401,7 @@ final class SimulatedServer {
         for (Operation each : operations) {
             int length = OperationCodec.encode(each, target);
             Shard shard =
-                    engine().shard(Slots.shardOf(EncodedOperation.key(target), EncodedOperation.keyLength(target)));
+                    engine().shard(HashSlots.shardOf(EncodedOperation.key(target), EncodedOperation.keyLength(target)));
             if (apply(shard, target)) {
                 record.add(shard.index(), shard.sequence(), target, length);
                 last = shard;
@@ -425,9 +425,9 @@ final class SimulatedServer {
 
     /** Removes what has expired, as the primary does by itself. */
     void expire() {
-        for (int index = 0; index < Slots.SHARDS; index++) {
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = engine().shard(index);
-            if (shard.nextDeadline() <= now() && persistence().log().hasRoom(100)) {
+            if (shard.nextDeadline() <= now() && persistence().log().hasCapacity(100)) {
                 long target = encoded.address();
                 int length = OperationCodec.encode(new SystemOperation.Advance(ADVANCED_MAX), target);
                 if (apply(shard, target)) {
@@ -439,7 +439,7 @@ final class SimulatedServer {
         }
     }
 
-    private final class Node implements ReplicaNode {
+    private final class Node implements ReplicaCallbacks {
         @Override
         public void replay(RecordBuilder record) {
             long late = world.bug == PlantedBug.CONDITION_DECIDED_AGAIN ? 2_000 : 0;
@@ -479,8 +479,8 @@ final class SimulatedServer {
         }
 
         @Override
-        public KeptTime timeOf(long stateMillis, OptionalLong offsetMillis) {
-            return new KeptTime("boot", stateMillis, 0);
+        public PersistedClock timeOf(long stateMillis, OptionalLong offsetMillis) {
+            return new PersistedClock("boot", stateMillis, 0);
         }
     }
 }

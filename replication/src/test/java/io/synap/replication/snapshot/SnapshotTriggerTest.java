@@ -1,12 +1,12 @@
 package io.synap.replication.snapshot;
 
-import static io.synap.replication.Conditions.awaitTrue;
+import static io.synap.replication.AwaitConditions.awaitTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.TestNode;
-import io.synap.replication.files.SimulatedFiles;
+import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import java.io.IOException;
 import java.time.Clock;
@@ -24,7 +24,7 @@ final class SnapshotTriggerTest {
     private static final long LOG_BYTES = 10_000;
     private static final Duration MOMENT = Duration.ofMillis(1);
 
-    private final SimulatedFiles files = new SimulatedFiles();
+    private final SimulatedFileStore files = new SimulatedFileStore();
 
     private TestNode node(long logBytes, Duration interval) throws IOException {
         SnapshotOptions options = new SnapshotOptions(logBytes, interval.toMillis(), 0, 3);
@@ -57,7 +57,7 @@ final class SnapshotTriggerTest {
         try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
             AtomicLong checks = new AtomicLong();
-            snapshots.showOnly(shown -> {
+            snapshots.setCommitCheck(shown -> {
                 boolean committed = agreed.get();
                 checks.incrementAndGet();
                 return committed;
@@ -76,12 +76,12 @@ final class SnapshotTriggerTest {
     }
 
     @Test
-    void aSnapshotIsListedOnceWhatWasAgreedOnLateIsSynced() throws IOException {
+    void aSnapshotIsListedOnceWhatWasCommittedLateIsSynced() throws IOException {
         try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
             AtomicLong agreed = new AtomicLong();
             // The log of a member gets operations after the image was written.
-            snapshots.showOnly(shown -> {
+            snapshots.setCommitCheck(shown -> {
                 agreed.set(node.set(2, "key", new byte[1]));
                 return true;
             });
@@ -113,8 +113,8 @@ final class SnapshotTriggerTest {
     /** Waits until the snapshotter has checked whether a snapshot is due, and has taken it. */
     private static void awaitALook(Snapshotter snapshots) {
         // One check may have started before this call, and the result of the next one is complete before the third.
-        long enough = snapshots.looks() + 3;
-        awaitChecking(snapshots, () -> snapshots.looks() >= enough);
+        long enough = snapshots.polls() + 3;
+        awaitChecking(snapshots, () -> snapshots.polls() >= enough);
     }
 
     /** By itself, the snapshotter checks only once per second whether a snapshot is due. */

@@ -2,8 +2,8 @@ package io.synap.server.account;
 
 import io.synap.protocol.error.SynapException;
 import io.synap.server.security.AuditLog;
-import io.synap.server.security.Identity;
-import io.synap.server.security.Rights;
+import io.synap.server.security.ClientIdentity;
+import io.synap.server.security.EffectivePermissions;
 import java.time.Clock;
 import java.util.Map;
 import java.util.function.Function;
@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A client that has authenticated, or a guest. Its rights follow the accounts. Thread-safe. */
-final class AccountIdentity implements Identity {
+final class AccountIdentity implements ClientIdentity {
     /**
      * Who a client is.
      *
-     * @param user as {@link Identity#user}
+     * @param user as {@link ClientIdentity#user}
      * @param account the user whose own password, keys and tokens the client may manage; empty if there is none
      * @param issuer stands for the account in the tokens that the client issues, see {@link TokenIssuer}; empty if it may
      *     issue none
@@ -28,24 +28,24 @@ final class AccountIdentity implements Identity {
         }
 
         boolean hasAccount() {
-            return !issuer.isEmpty() && !issuer.equals(Issuers.GUEST);
+            return !issuer.isEmpty() && !issuer.equals(TokenIssuers.GUEST);
         }
     }
 
-    private record Known(Directory directory, @Nullable Rights rights) {}
+    private record CachedPermissions(AccountDirectory directory, @Nullable EffectivePermissions rights) {}
 
     private final Client client;
-    private final Supplier<Directory> directories;
-    private final Function<Directory, @Nullable Rights> rights;
+    private final Supplier<AccountDirectory> directories;
+    private final Function<AccountDirectory, @Nullable EffectivePermissions> rights;
     private final Clock clock;
     private final AuditLog audit;
-    private volatile @Nullable Known known;
+    private volatile @Nullable CachedPermissions known;
 
     /** @param rights what the client may do according to a directory; null if it is not valid */
     AccountIdentity(
             Client client,
-            Supplier<Directory> directories,
-            Function<Directory, @Nullable Rights> rights,
+            Supplier<AccountDirectory> directories,
+            Function<AccountDirectory, @Nullable EffectivePermissions> rights,
             Clock clock,
             AuditLog audit) {
         this.audit = audit;
@@ -76,18 +76,18 @@ final class AccountIdentity implements Identity {
     }
 
     @Override
-    public Rights rights() {
-        Rights present = present();
-        return present == null ? Rights.NONE : present;
+    public EffectivePermissions rights() {
+        EffectivePermissions present = present();
+        return present == null ? EffectivePermissions.NONE : present;
     }
 
     @Override
-    public Rights rightsAs(String name) {
-        Rights present = present();
+    public EffectivePermissions rightsAs(String name) {
+        EffectivePermissions present = present();
         if (present == null) {
-            return Rights.NONE;
+            return EffectivePermissions.NONE;
         }
-        return client.hasChosenName() && name.equals(client.user()) ? present.limit() : Identity.super.rightsAs(name);
+        return client.hasChosenName() && name.equals(client.user()) ? present.limit() : ClientIdentity.super.rightsAs(name);
     }
 
     @Override
@@ -95,14 +95,14 @@ final class AccountIdentity implements Identity {
         return present() != null;
     }
 
-    private @Nullable Rights present() {
+    private @Nullable EffectivePermissions present() {
         if (client.expiresMillis() != 0 && clock.millis() >= client.expiresMillis()) {
             return null;
         }
-        Directory now = directories.get();
-        Known last = known;
+        AccountDirectory now = directories.get();
+        CachedPermissions last = known;
         if (last == null || last.directory() != now) {
-            last = new Known(now, rights.apply(now));
+            last = new CachedPermissions(now, rights.apply(now));
             known = last;
         }
         return last.rights();

@@ -3,11 +3,11 @@ package io.synap.server.account;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.synap.server.security.Domain;
-import io.synap.server.security.Grant;
-import io.synap.server.security.Network;
+import io.synap.server.security.PermissionDomain;
+import io.synap.server.security.PermissionGrant;
+import io.synap.server.security.CidrRange;
 import io.synap.server.security.Permission;
-import io.synap.server.value.Fields;
+import io.synap.server.value.JsonObjectReader;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,7 +21,7 @@ final class AccountJson {
     private static final int REPLAY_LEVEL = 3;
     private static final int INSPECT_LEVEL = 5;
     private static final Pattern INSPECT_LEVEL_ACTIONS =
-            Pattern.compile("\"actions\":\\[[^]]*(" + Permission.INSPECT.text() + "|" + Grant.DENY_DANGEROUS + ")");
+            Pattern.compile("\"actions\":\\[[^]]*(" + Permission.INSPECT.text() + "|" + PermissionGrant.DENY_DANGEROUS + ")");
 
     private AccountJson() {}
 
@@ -36,7 +36,7 @@ final class AccountJson {
     }
 
     static User user(String name, String json) {
-        Fields fields = read(json);
+        JsonObjectReader fields = read(json);
         return new User(
                 name,
                 fields.text("password"),
@@ -52,46 +52,46 @@ final class AccountJson {
         members.put("user", key.user());
         members.put("hash", key.hash());
         members.put("grants", grants(key.grants()));
-        members.put("networks", key.networks().stream().map(Network::toString).toList());
+        members.put("networks", key.networks().stream().map(CidrRange::toString).toList());
         members.put("created", key.createdMillis());
         members.put("expires", key.expiresMillis());
         return write(members);
     }
 
     static ApiKey key(String id, String json) {
-        Fields fields = read(json);
+        JsonObjectReader fields = read(json);
         return new ApiKey(
                 id,
                 fields.text("name"),
                 fields.text("user"),
                 fields.text("hash"),
                 grants(fields, "grants"),
-                fields.texts("networks", ELEMENTS_MAX).stream().map(Network::of).toList(),
+                fields.texts("networks", ELEMENTS_MAX).stream().map(CidrRange::of).toList(),
                 fields.integer("created"),
                 fields.integer("expires"));
     }
 
-    static String of(Role role) {
+    static String of(UserRole role) {
         return write(Map.of("grants", grants(role.grants())));
     }
 
-    static Role role(String name, String json) {
-        return new Role(name, grants(read(json), "grants"));
+    static UserRole role(String name, String json) {
+        return new UserRole(name, grants(read(json), "grants"));
     }
 
     /** Grants as {@code [{resource, actions}]}. */
-    static List<Map<String, Object>> grants(List<Grant> grants) {
+    static List<Map<String, Object>> grants(List<PermissionGrant> grants) {
         return grants.stream()
                 .map(grant -> Map.of("resource", grant.resource(), "actions", (Object) grant.actions()))
                 .toList();
     }
 
     /** The opposite of {@link #grants(List)}. */
-    static List<Grant> grants(Fields fields, String name) {
-        List<Grant> grants = new ArrayList<>();
+    static List<PermissionGrant> grants(JsonObjectReader fields, String name) {
+        List<PermissionGrant> grants = new ArrayList<>();
         for (JsonNode each : fields.array(name, ELEMENTS_MAX)) {
-            Fields grant = Fields.of(each);
-            grants.add(Grant.of(grant.text("resource"), grant.list("actions", ELEMENTS_MAX)));
+            JsonObjectReader grant = JsonObjectReader.of(each);
+            grants.add(PermissionGrant.of(grant.text("resource"), grant.list("actions", ELEMENTS_MAX)));
         }
         return grants;
     }
@@ -101,16 +101,16 @@ final class AccountJson {
         if (INSPECT_LEVEL_ACTIONS.matcher(json).find()) {
             return INSPECT_LEVEL;
         }
-        return json.contains("\"resource\":\"" + Domain.REPLAY.text()) ? REPLAY_LEVEL : 1;
+        return json.contains("\"resource\":\"" + PermissionDomain.REPLAY.text()) ? REPLAY_LEVEL : 1;
     }
 
-    static Fields fields(Map<String, Object> members) {
-        return Fields.of(MAPPER.valueToTree(members));
+    static JsonObjectReader fields(Map<String, Object> members) {
+        return JsonObjectReader.of(MAPPER.valueToTree(members));
     }
 
-    private static Fields read(String json) {
+    private static JsonObjectReader read(String json) {
         try {
-            return Fields.of(MAPPER.readTree(json));
+            return JsonObjectReader.of(MAPPER.readTree(json));
         } catch (JsonProcessingException damaged) {
             throw new IllegalArgumentException("the record of an account is no JSON", damaged);
         }

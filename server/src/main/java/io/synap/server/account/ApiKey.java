@@ -1,7 +1,7 @@
 package io.synap.server.account;
 
-import io.synap.server.security.Grant;
-import io.synap.server.security.Network;
+import io.synap.server.security.PermissionGrant;
+import io.synap.server.security.CidrRange;
 import java.util.List;
 
 /**
@@ -19,8 +19,8 @@ public record ApiKey(
         String name,
         String user,
         String hash,
-        List<Grant> grants,
-        List<Network> networks,
+        List<PermissionGrant> grants,
+        List<CidrRange> networks,
         long createdMillis,
         long expiresMillis) {
     public ApiKey {

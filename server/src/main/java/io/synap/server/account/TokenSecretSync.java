@@ -1,10 +1,10 @@
 package io.synap.server.account;
 
-import io.synap.server.node.Groups;
-import io.synap.server.node.Leadership.Server;
-import io.synap.server.node.Node;
-import io.synap.server.shards.StateSync;
-import io.synap.server.shards.Wire;
+import io.synap.server.node.ShardGroupTopology;
+import io.synap.server.node.LeaderTracker.Server;
+import io.synap.server.node.DataNode;
+import io.synap.server.shards.ClusterStateSync;
+import io.synap.server.shards.GroupRpcCodec;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives a member the token secret of the leader of group 1. Confined to the thread of {@link StateSync}.
+ * Gives a member the token secret of the leader of group 1. Confined to the thread of {@link ClusterStateSync}.
  *
  * <p>The secret travels by RPC and not through the log, so snapshots, backups and replicas do not contain it. A member of group 1 keeps a
  * configured secret, so that a rolling restart can rotate it.
@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
 public final class TokenSecretSync {
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private final Tokens tokens;
-    private final StateSync sync;
-    private final Node node;
+    private final JwtCodec tokens;
+    private final ClusterStateSync sync;
+    private final DataNode node;
     private final Optional<Path> generated;
     private String stored;
     private @Nullable Server asked;
     private long askedNanos;
 
-    private TokenSecretSync(Tokens tokens, Optional<Path> generated, StateSync sync) {
+    private TokenSecretSync(JwtCodec tokens, Optional<Path> generated, ClusterStateSync sync) {
         this.tokens = tokens;
         this.generated = generated;
         this.sync = sync;
@@ -39,7 +39,7 @@ public final class TokenSecretSync {
     }
 
     /** @param generated the file with the secret in the data folder; empty if the configuration gives the secret */
-    public static void connect(Accounts accounts, Optional<Path> generated, StateSync sync) {
+    public static void connect(AccountAuthenticator accounts, Optional<Path> generated, ClusterStateSync sync) {
         sync.repeat("token secret", new TokenSecretSync(accounts.tokens(), generated, sync)::refresh);
     }
 
@@ -67,18 +67,18 @@ public final class TokenSecretSync {
             return generated.isPresent() ? own : null;
         }
         // A spare knows only the leader of its own group.
-        Server first = node.groups().leader(Groups.FIRST);
+        Server first = node.groups().leader(ShardGroupTopology.FIRST);
         return first == null ? own : first;
     }
 
     /** Empty if the leader has the same secret. Leaders of every feature level answer this RPC. */
     private String fetch() throws IOException {
-        DataInputStream answer = sync.rpc().ask(Groups.FIRST, AccountCopy.COMPARE, out -> {
-            out.writeUTF(Hashes.stamp(tokens.secret()));
+        DataInputStream answer = sync.rpc().call(ShardGroupTopology.FIRST, AccountSync.COMPARE, out -> {
+            out.writeUTF(SecretHashes.fingerprint(tokens.secret()));
             out.writeBoolean(false);
         });
         // The digest of the accounts, and whether clients need credentials.
         answer.skipNBytes(Long.BYTES + 1);
-        return Wire.text(answer);
+        return GroupRpcCodec.text(answer);
     }
 }

@@ -1,6 +1,6 @@
 package io.synap.server.account;
 
-import io.synap.server.security.Grant;
+import io.synap.server.security.PermissionGrant;
 import java.util.List;
 
 /**
@@ -11,7 +11,7 @@ import java.util.List;
  * @param createdMillis distinguishes the user from a former one with the same name
  */
 public record User(
-        String name, String password, boolean enabled, List<String> roles, List<Grant> grants, long createdMillis) {
+        String name, String password, boolean enabled, List<String> roles, List<PermissionGrant> grants, long createdMillis) {
     public User {
         roles = List.copyOf(roles);
         grants = List.copyOf(grants);
@@ -25,7 +25,7 @@ public record User(
         return new User(name, password, now, roles, grants, createdMillis);
     }
 
-    public User withRights(List<String> newRoles, List<Grant> newGrants) {
+    public User withRights(List<String> newRoles, List<PermissionGrant> newGrants) {
         return new User(name, password, enabled, newRoles, newGrants, createdMillis);
     }
 

@@ -1,6 +1,6 @@
 package io.synap.server.audit;
 
-import io.synap.server.shards.Wire;
+import io.synap.server.shards.GroupRpcCodec;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -16,14 +16,14 @@ record AuditEvent(String type, String user, String address, Map<String, String> 
     }
 
     void writeTo(DataOutputStream out) throws IOException {
-        Wire.write(out, type);
-        Wire.write(out, user);
-        Wire.write(out, address);
-        Wire.write(out, details);
+        GroupRpcCodec.write(out, type);
+        GroupRpcCodec.write(out, user);
+        GroupRpcCodec.write(out, address);
+        GroupRpcCodec.write(out, details);
     }
 
     static AuditEvent read(DataInputStream in) throws IOException {
-        return new AuditEvent(Wire.text(in), Wire.text(in), Wire.text(in), Wire.texts(in));
+        return new AuditEvent(GroupRpcCodec.text(in), GroupRpcCodec.text(in), GroupRpcCodec.text(in), GroupRpcCodec.texts(in));
     }
 
     private static String shorten(String text) {

@@ -1,12 +1,12 @@
 package io.synap.server.audit;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.server.node.Node;
-import io.synap.server.node.Role;
-import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.DataNode;
+import io.synap.server.node.ReplicationRole;
+import io.synap.server.node.ShardNotServedException;
 import io.synap.server.security.AuditLog;
-import io.synap.server.shards.GroupClient.Body;
-import io.synap.server.shards.GroupQuestions;
+import io.synap.server.shards.GroupLeaderClient.Body;
+import io.synap.server.shards.GroupRpcClient;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -51,13 +51,13 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private final BlockingQueue<AuditEvent> waiting = new ArrayBlockingQueue<>(WAITING_MAX);
     private final AtomicLong lost = new AtomicLong();
     private final AtomicLong unreported = new AtomicLong();
-    private final Node node;
-    private final AuditRoom room;
+    private final DataNode node;
+    private final AuditEventAppender room;
     private final long repeatNanos;
     private final Thread thread;
 
     /** Null outside a cluster. */
-    private volatile @Nullable GroupQuestions groups;
+    private volatile @Nullable GroupRpcClient groups;
 
     /** By event, in the order of their first one. Used only on the thread. */
     private final Map<AuditEvent, Repeats> repeated = new LinkedHashMap<>();
@@ -67,21 +67,21 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
      *
      * @param repeatMillis how long equal events are counted
      */
-    public RoomAuditLog(Node node, String room, long eventsMax, long repeatMillis) {
+    public RoomAuditLog(DataNode node, String room, long eventsMax, long repeatMillis) {
         node.reserveRoom(room.getBytes(StandardCharsets.UTF_8));
         this.node = node;
-        this.room = new AuditRoom(node.newAccess(), room, eventsMax, EVENT_BYTES_MAX);
+        this.room = new AuditEventAppender(node.newAccess(), room, eventsMax, EVENT_BYTES_MAX);
         this.repeatNanos = TimeUnit.MILLISECONDS.toNanos(repeatMillis);
         thread = Thread.ofPlatform().name("synap-audit").daemon().unstarted(this::run);
         thread.start();
     }
 
     /** Exchanges events with the other shard groups; one of them serves the room. */
-    public void connect(GroupQuestions questions) {
-        groups = questions;
-        questions.on(QUESTION, in -> {
+    public void connect(GroupRpcClient rpcClient) {
+        groups = rpcClient;
+        rpcClient.on(QUESTION, in -> {
             room.write(AuditEvent.read(in), in.readLong(), in.readLong());
-            questions.confirm();
+            rpcClient.awaitCommitted();
             return Body.NONE;
         });
     }
@@ -153,7 +153,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     }
 
     private void write(AuditEvent event, long count) throws InterruptedException {
-        if (node.role() != Role.PRIMARY) {
+        if (node.role() != ReplicationRole.PRIMARY) {
             logLine(event, count);
             return;
         }
@@ -175,12 +175,12 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private void writeAnywhere(AuditEvent event, long count, long lostBefore) throws InterruptedException {
         try {
             room.write(event, count, lostBefore);
-        } catch (ShardAwayException away) {
-            GroupQuestions questions = groups;
-            if (questions == null) {
+        } catch (ShardNotServedException away) {
+            GroupRpcClient rpcClient = groups;
+            if (rpcClient == null) {
                 throw away;
             }
-            questions.tellOwner(room.name(), QUESTION, out -> {
+            rpcClient.callOwner(room.name(), QUESTION, out -> {
                 event.writeTo(out);
                 out.writeLong(count);
                 out.writeLong(lostBefore);

@@ -1,19 +1,19 @@
 package io.synap.server.call;
 
-import io.synap.engine.family.Family;
+import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.command.AllowedNames;
-import io.synap.server.completion.Requester;
-import io.synap.server.security.Domain;
-import io.synap.server.security.Identity;
+import io.synap.server.command.ResourceAccessFilter;
+import io.synap.server.completion.OperationRequester;
+import io.synap.server.security.PermissionDomain;
+import io.synap.server.security.ClientIdentity;
 import io.synap.server.security.Permission;
-import io.synap.server.security.Rights;
-import io.synap.server.value.Fields;
-import io.synap.server.value.LargeBody;
-import io.synap.server.value.NativeText;
-import io.synap.server.value.Parameters;
-import io.synap.server.value.ValueOutput;
+import io.synap.server.security.EffectivePermissions;
+import io.synap.server.value.JsonObjectReader;
+import io.synap.server.value.LargeValueBody;
+import io.synap.server.value.NativeByteString;
+import io.synap.server.value.RequestParameters;
+import io.synap.server.value.ResultEncoder;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -27,14 +27,14 @@ public interface CommandCall {
      *
      * @throws SynapException NO_PERMISSION if the client may not use the name in this command
      */
-    default void key(NativeText target, String... names) {
+    default void key(NativeByteString target, String... names) {
         name(0, target, names);
         allowed().require(target);
     }
 
     /** Checks names in place of {@link #key}, for the commands that namespaces have rules for. */
-    default Door door() {
-        return Door.OPEN;
+    default NamespaceAuthorizer authorizer() {
+        return NamespaceAuthorizer.OPEN;
     }
 
     /** The values of a header of the request, if the command has arrived in a request of its own. */
@@ -43,7 +43,7 @@ public interface CommandCall {
     }
 
     /** Who sends the command. */
-    Identity identity();
+    ClientIdentity identity();
 
     /** The number of the client's connection in the client list; 0 for a client in the server's process. */
     long clientId();
@@ -58,24 +58,24 @@ public interface CommandCall {
         return null;
     }
 
-    /** A header of the request that has opened a WebSocket at a {@link LivePath}; empty if there is none. */
+    /** A header of the request that has opened a WebSocket at a {@link SubscriptionRoute}; empty if there is none. */
     default String upgradeHeader(String name) {
         return "";
     }
 
     /** The names that the client may use in this command. */
-    AllowedNames allowed();
+    ResourceAccessFilter allowed();
 
     /**
      * Reads a name from the variable part of the path at this position or, if the path has none there, from the first
      * of these fields that exists in the JSON.
      */
-    default void name(int place, NativeText target, String... names) {
+    default void name(int place, NativeByteString target, String... names) {
         payload().first(target, names);
     }
 
     /** Tells the metrics which queue, room, topic or group the command uses. */
-    void about(NativeText name);
+    void setMetricSubject(NativeByteString name);
 
     /** Reads a number from the path or the JSON, as {@link #name} does. */
     default long number(int place, String name) {
@@ -83,8 +83,8 @@ public interface CommandCall {
     }
 
     /** Which protocol the client uses: Synap's own, or the hivellm/synap-compatible API. */
-    default Dialect dialect() {
-        return Dialect.REST;
+    default ApiDialect dialect() {
+        return ApiDialect.REST;
     }
 
     /**
@@ -101,24 +101,24 @@ public interface CommandCall {
     }
 
     /** The arguments in the JSON payload. */
-    Fields payload();
+    JsonObjectReader payload();
 
     /** The arguments in the JSON payload, or in the query if there is no payload. */
-    default Parameters arguments() {
+    default RequestParameters arguments() {
         return payload();
     }
 
     /** Where the result is written: exactly one JSON value. */
-    ValueOutput out();
+    ResultEncoder out();
 
     /** Answers with this value, as a JSON string or array. */
-    void stream(LargeBody large);
+    void stream(LargeValueBody large);
 
     /** Answers in parts. What has been written stays. */
-    void defer(Slice slice);
+    void defer(IncrementalReply slice);
 
-    /** Answers when a queue or room has something, see {@link Poll}. */
-    void poll(Family.Kind kind, List<byte[]> names, long waitMillis, Poll poll);
+    /** Answers when a queue or room has something, see {@link LongPollReply}. */
+    void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll);
 
     /** Answers when something outside the event loops has completed; {@code reply} then writes the result. */
     default <T> void await(CompletionStage<T> stage, Consumer<T> reply) {
@@ -131,7 +131,7 @@ public interface CommandCall {
     }
 
     /** Runs an action if the client disconnects or half-closes while it waits for the reply. */
-    default void whenGone(Runnable action) {}
+    default void onDisconnect(Runnable action) {}
 
     /** Whether the client's connection can receive events. If not, the client gets one answer. */
     default boolean isLive() {
@@ -143,13 +143,13 @@ public interface CommandCall {
      *
      * @throws SynapException NOT_SUPPORTED if the connection cannot receive events, see {@link #isLive}
      */
-    default LiveSession live() {
+    default SubscriberSession live() {
         throw new SynapException(ErrorCode.NOT_SUPPORTED, "subscriptions need a WebSocket (/ws) or server-sent events");
     }
 
     /** Who is notified when an operation that continues after the answer has completed. */
-    default Requester requester() {
-        return Requester.NOBODY;
+    default OperationRequester requester() {
+        return OperationRequester.NOBODY;
     }
 
     /**
@@ -158,21 +158,21 @@ public interface CommandCall {
      *
      * @throws SynapException NO_PERMISSION if it names another user and may not write to that user's room
      */
-    default Requester checkedRequester() {
-        Requester by = requester();
-        Rights rights = allowed().rights();
+    default OperationRequester checkedRequester() {
+        OperationRequester by = requester();
+        EffectivePermissions rights = allowed().rights();
         if (rights.isUnlimited() || !by.isKnown()) {
             return by;
         }
-        NativeText room = new NativeText();
+        NativeByteString room = new NativeByteString();
         if (!by.userId().isEmpty()) {
             identity()
                     .rightsAs(by.userId())
-                    .require(Domain.STREAM, Permission.WRITE, room.set(Requester.userRoom(by.userId())));
+                    .require(PermissionDomain.STREAM, Permission.WRITE, room.set(OperationRequester.userRoom(by.userId())));
         }
-        room.set(Requester.requestRoom(by.requestId()));
-        boolean mayWrite = rights.allow(Domain.STREAM, Permission.WRITE, room.address(), room.length());
-        return new Requester(by.requestId(), by.userId(), by.hasRequestRoom() && mayWrite);
+        room.set(OperationRequester.requestRoom(by.requestId()));
+        boolean mayWrite = rights.allow(PermissionDomain.STREAM, Permission.WRITE, room.address(), room.length());
+        return new OperationRequester(by.requestId(), by.userId(), by.hasRequestRoom() && mayWrite);
     }
 
     /** Records whether the command has created something. REST then answers 201 instead of 200. */
@@ -189,6 +189,6 @@ public interface CommandCall {
 
     /** Whether it may delete an internal room or queue. */
     default boolean isForced() {
-        return arguments().flag("force") || identity().equals(Identity.SERVER);
+        return arguments().flag("force") || identity().equals(ClientIdentity.SERVER);
     }
 }

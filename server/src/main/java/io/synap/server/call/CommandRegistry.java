@@ -2,7 +2,7 @@ package io.synap.server.call;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.text.NearestWords;
+import io.synap.protocol.text.SpellingSuggester;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandSpec;
 import java.util.HashMap;
@@ -17,12 +17,12 @@ public final class CommandRegistry {
     private static final int SHOWN_CHARS_MAX = 64;
 
     /** A command with its handler and its counter. */
-    public record Entry(CommandSpec spec, CommandHandler handler, CallMetrics.Counter counter) {}
+    public record Entry(CommandSpec spec, CommandHandler handler, CommandMetricsRecorder.Counter counter) {}
 
     private final Map<String, Entry> entries = new HashMap<>();
-    private final CallMetrics metrics;
+    private final CommandMetricsRecorder metrics;
 
-    public CommandRegistry(CallMetrics metrics) {
+    public CommandRegistry(CommandMetricsRecorder metrics) {
         this.metrics = metrics;
     }
 
@@ -45,7 +45,7 @@ public final class CommandRegistry {
     }
 
     /** The counter of a command, for work that it does outside of a call. */
-    public CallMetrics.Counter counter(String name) {
+    public CommandMetricsRecorder.Counter counter(String name) {
         Entry entry = entries.get(name);
         return entry == null ? metrics.command(CommandCatalogue.get(name)) : entry.counter();
     }
@@ -62,7 +62,7 @@ public final class CommandRegistry {
     /** The error for a name that does not exist, with the nearest names. */
     public SynapException unknown(String name) {
         String shown = name.length() <= SHOWN_CHARS_MAX ? name : name.substring(0, SHOWN_CHARS_MAX) + "…";
-        List<String> nearest = NearestWords.to(shown, entries.keySet());
+        List<String> nearest = SpellingSuggester.to(shown, entries.keySet());
         return new SynapException(
                 ErrorCode.UNKNOWN_COMMAND,
                 "unknown command '" + shown + "'"

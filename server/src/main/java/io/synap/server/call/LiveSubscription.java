@@ -1,13 +1,13 @@
 package io.synap.server.call;
 
-import io.synap.server.security.Domain;
-import io.synap.server.value.ValueOutput;
+import io.synap.server.security.PermissionDomain;
+import io.synap.server.value.ResultEncoder;
 import org.jspecify.annotations.Nullable;
 
 /** One subscription, as its client's connection uses it. Confined to its event loop. */
 public interface LiveSubscription {
     /** Writes members of the answer to the client, such as the first offset. */
-    void describe(ValueOutput out);
+    void describe(ResultEncoder out);
 
     /**
      * The cursor of the starting position, so that a client that loses the connection before the first event misses
@@ -30,11 +30,11 @@ public interface LiveSubscription {
     }
 
     /** Whether it receives the events of the room, or the messages of the channel, by this name. */
-    default boolean follows(Domain domain, byte[] name) {
+    default boolean follows(PermissionDomain domain, byte[] name) {
         return false;
     }
 
-    /** @throws io.synap.server.node.ShardAwayException if it only stands for a subscription in another group */
+    /** @throws io.synap.server.node.ShardNotServedException if it only stands for a subscription in another group */
     default void ensureHere() {}
 
     /** Starts sending events, after the answer was written. Called again when the sink has space after it was full. */

@@ -2,8 +2,8 @@ package io.synap.server.call;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
-import io.synap.engine.family.Family;
-import io.synap.server.node.Waiters;
+import io.synap.engine.family.DataTypeStore;
+import io.synap.server.node.BlockedClientRegistry;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -19,14 +19,14 @@ final class LongPoll {
     }
 
     private final Attempt attempt;
-    private final Waiters.Waiter waiter;
+    private final BlockedClientRegistry.Waiter waiter;
     private final PendingReply reply;
     private @Nullable Future<?> timer;
     private @Nullable CompletableFuture<Void> earlyEnd;
     private boolean over;
 
     private LongPoll(
-            Executor loop, Waiters waiters, Family.Kind kind, List<byte[]> names, PendingReply reply, Attempt attempt) {
+            Executor loop, BlockedClientRegistry waiters, DataTypeStore.Kind kind, List<byte[]> names, PendingReply reply, Attempt attempt) {
         this.attempt = attempt;
         this.reply = reply;
         this.waiter = waiters.add(kind, 0, reply.isOnSortedSets(), names, loop, this::tryNow);
@@ -36,8 +36,8 @@ final class LongPoll {
     static void begin(
             EventExecutor timers,
             Executor loop,
-            Waiters waiters,
-            Family.Kind kind,
+            BlockedClientRegistry waiters,
+            DataTypeStore.Kind kind,
             List<byte[]> names,
             long waitMillis,
             PendingReply reply,
@@ -51,7 +51,7 @@ final class LongPoll {
             poll.earlyEnd = reply.earlyEnds.get();
             var _ = poll.earlyEnd.thenRunAsync(poll::timeUp, loop);
         }
-        reply.whenGone(poll::gone);
+        reply.onDisconnect(poll::gone);
     }
 
     private boolean tryNow() {

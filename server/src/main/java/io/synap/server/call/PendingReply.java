@@ -3,30 +3,30 @@ package io.synap.server.call;
 import io.synap.analysis.trace.Traceparent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.command.AccessControl;
-import io.synap.server.command.AllowedNames;
+import io.synap.server.command.ResourceAccessFilter;
 import io.synap.server.command.CommandFlag;
 import io.synap.server.command.CommandSpec;
-import io.synap.server.command.Family;
-import io.synap.server.command.Retry;
-import io.synap.server.hook.Visit;
+import io.synap.server.command.CommandFamily;
+import io.synap.server.command.RetrySafety;
+import io.synap.server.hook.HookSession;
 import io.synap.server.logging.LoggedRequest;
-import io.synap.server.node.BufferBudget;
-import io.synap.server.node.SessionRequest;
-import io.synap.server.quota.RequestClass;
-import io.synap.server.security.Domain;
-import io.synap.server.security.Identity;
+import io.synap.server.node.ConnectionBufferBudget;
+import io.synap.server.node.IdempotentRequest;
+import io.synap.server.quota.RateLimitClass;
+import io.synap.server.security.PermissionDomain;
+import io.synap.server.security.ClientIdentity;
 import io.synap.server.tracing.RequestSpan;
 import io.synap.server.tracing.Tracing;
-import io.synap.server.value.Fields;
-import io.synap.server.value.NativeText;
-import io.synap.server.value.ValueOutput;
+import io.synap.server.value.JsonObjectReader;
+import io.synap.server.value.NativeByteString;
+import io.synap.server.value.ResultEncoder;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reply in progress, on any transport. {@link ReplyRunner} controls it from its handler until it is sent. Confined to
+ * A reply in progress, on any transport. {@link ReplyScheduler} controls it from its handler until it is sent. Confined to
  * its event loop.
  */
 public abstract class PendingReply implements AccessControl.Client, LoggedRequest {
@@ -37,10 +37,10 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     public static final int LONG_BYTES = 256 * 1024;
 
     /** When a request that waits for log capacity or for memory fails; 0 if it has not waited. */
-    long roomDeadlineNanos;
+    long capacityDeadlineNanos;
     /** The request of a session that it answers; null if it belongs to no session. */
     @Nullable
-    SessionRequest session;
+    IdempotentRequest session;
     /** The log position on which the parts written so far depend. */
     long awaited;
 
@@ -48,19 +48,19 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
 
     /** The hook responses for the command; null if no hook was called. */
     @Nullable
-    CompletableFuture<List<Fields>> answers;
+    CompletableFuture<List<JsonObjectReader>> hookResponses;
 
     /** Null if no other request can end a wait of this one. */
     @Nullable
     Supplier<CompletableFuture<Void>> earlyEnds;
 
     /** It ends with the reply. */
-    private @Nullable Visit visit;
+    private @Nullable HookSession hookSession;
 
     /** The command that it answers; null until it is known. */
     private @Nullable CommandSpec command;
 
-    private CallMetrics.@Nullable Counter counter;
+    private CommandMetricsRecorder.@Nullable Counter counter;
     private byte @Nullable [] subject;
     /** Null if the request is not traced. */
     private @Nullable RequestSpan span;
@@ -71,7 +71,7 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     private final long startNanos = System.nanoTime();
 
     /** Counts it as that command from now on. */
-    public final void counted(CommandSpec answered, CallMetrics.Counter commandCounter) {
+    public final void counted(CommandSpec answered, CommandMetricsRecorder.Counter commandCounter) {
         command = answered;
         counter = commandCounter;
     }
@@ -85,22 +85,22 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
         earlyEnds = ends;
     }
 
-    public final @Nullable SessionRequest session() {
+    public final @Nullable IdempotentRequest session() {
         return session;
     }
 
     /** The client as hooks describe it; null if none has needed that. */
-    public @Nullable Visit visit() {
-        return visit;
+    public @Nullable HookSession hookSession() {
+        return hookSession;
     }
 
     /** Sets a hook session that ends with this reply; null leaves the present one open. */
-    public final void visit(@Nullable Visit own) {
-        visit = own;
+    public final void hookSession(@Nullable HookSession own) {
+        hookSession = own;
     }
 
     /** Whether the client's connection is subscribed to the room or channel with this name. */
-    protected boolean follows(Domain domain, byte[] name) {
+    protected boolean follows(PermissionDomain domain, byte[] name) {
         return false;
     }
 
@@ -137,7 +137,7 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
 
     final boolean isOnSortedSets() {
         CommandSpec known = command;
-        return known != null && known.family() == Family.SORTED_SET;
+        return known != null && known.family() == CommandFamily.SORTED_SET;
     }
 
     /** Whether it asks how this server is. Such a reply shows no data, and is needed most when the log is stuck. */
@@ -153,9 +153,9 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     }
 
     /** How it counts in the client's quota, as far as its command is known. */
-    public final RequestClass requestClass() {
+    public final RateLimitClass requestClass() {
         CommandSpec known = command;
-        return known == null ? RequestClass.GENERAL : known.requestClass();
+        return known == null ? RateLimitClass.GENERAL : known.requestClass();
     }
 
     /** The start of the request, as {@link System#nanoTime}. */
@@ -170,19 +170,19 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     }
 
     @Override
-    public abstract Identity identity();
+    public abstract ClientIdentity identity();
 
     /** The names that the client may use in the command, which must be known. */
-    public final AllowedNames allowed() {
+    public final ResourceAccessFilter allowed() {
         CommandSpec known = command;
         if (known == null) {
             throw new IllegalStateException("no command");
         }
-        return AllowedNames.of(known, identity().rights());
+        return ResourceAccessFilter.of(known, identity().rights());
     }
 
     /** Tells the metrics the name of the queue, room, topic or group that the command uses. */
-    public final void about(NativeText name) {
+    public final void setMetricSubject(NativeByteString name) {
         subject = name.toArray();
     }
 
@@ -210,13 +210,13 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
 
     /** Counts the command after its end. */
     public final void count(long nanos) {
-        if (visit != null) {
-            visit.end();
+        if (hookSession != null) {
+            hookSession.end();
         }
-        CallMetrics.Counter own = counter;
+        CommandMetricsRecorder.Counter own = counter;
         if (own != null) {
-            CallMetrics.Status good = missed ? CallMetrics.Status.MISS : CallMetrics.Status.OK;
-            own.done(failed ? CallMetrics.Status.ERROR : good, nanos, subject, span);
+            CommandMetricsRecorder.Status good = missed ? CommandMetricsRecorder.Status.MISS : CommandMetricsRecorder.Status.OK;
+            own.done(failed ? CommandMetricsRecorder.Status.ERROR : good, nanos, subject, span);
         }
     }
 
@@ -237,7 +237,7 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
         return command == null ? UNKNOWN : command.name();
     }
 
-    protected abstract ValueOutput out();
+    protected abstract ResultEncoder out();
 
     /** Discards what was written, because the handler starts again. */
     protected abstract void reset();
@@ -249,8 +249,8 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     protected abstract boolean isDeferred();
 
     /** What must be certain about its writes before it is sent, beyond the server's fsync policy. */
-    protected Durability durability() {
-        return Durability.DEFAULT;
+    protected DurabilityRequirement durability() {
+        return DurabilityRequirement.DEFAULT;
     }
 
     /**
@@ -266,20 +266,20 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     protected abstract void detach();
 
     /** Adds how many replicas have its writes. */
-    protected void copies(int count) {}
+    protected void addReplicaAcks(int count) {}
 
     /** The reply starts or stops to wait for log capacity. */
-    protected void awaitsRoom(boolean waits) {}
+    protected void awaitsLogCapacity(boolean waits) {}
 
     /** The reply starts or stops to wait for a hook. Later commands of its connection must wait too. */
-    protected void awaitsBackend(boolean waits) {}
+    protected void awaitsHook(boolean waits) {}
 
     /**
      * Forwards the request to the group that serves a shard. Nothing was changed, and what was written is discarded.
      *
      * @return false if the transport cannot, so that the reply becomes an error
      */
-    protected boolean passOn(int shard) {
+    protected boolean forward(int shard) {
         return false;
     }
 
@@ -292,13 +292,13 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     }
 
     /** The unread replies of its transport; null if that has no sockets. */
-    protected @Nullable BufferBudget unread() {
+    protected @Nullable ConnectionBufferBudget unread() {
         return null;
     }
 
     final boolean isMemoryShort() {
-        BufferBudget budget = unread();
-        return budget != null && budget.isShort();
+        ConnectionBufferBudget budget = unread();
+        return budget != null && budget.isNearlyFull();
     }
 
     /** Whether its reply is long, and can be dropped because it delivers nothing. Commands without a login deliver nothing. */
@@ -309,7 +309,7 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
 
     final boolean isRepeatable() {
         CommandSpec known = command;
-        return known != null && known.retry() == Retry.FREELY;
+        return known != null && known.retry() == RetrySafety.FREELY;
     }
 
     /** Whether the client is disconnected. */
@@ -319,7 +319,7 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
      * Registers a callback for when the client disconnects. From then on a client that only ends its side counts as
      * disconnected.
      */
-    protected abstract void whenGone(Runnable action);
+    protected abstract void onDisconnect(Runnable action);
 
     /**
      * Sends what was written.

@@ -1,13 +1,13 @@
 package io.synap.server.cli;
 
-import io.synap.cli.command.Login;
+import io.synap.cli.command.CliCredentials;
 import io.synap.cli.command.ServerAddress;
-import io.synap.cli.output.JsonReading;
+import io.synap.cli.output.JsonValueParser;
 import io.synap.client.tls.TlsFiles;
 import io.synap.protocol.text.FilePaths;
 import io.synap.replication.backup.Backup;
 import io.synap.replication.backup.BackupReport;
-import io.synap.replication.files.DiskFiles;
+import io.synap.replication.files.DiskFileStore;
 import io.synap.server.config.HttpConfig;
 import io.synap.server.config.SynapConfig;
 import java.io.IOException;
@@ -51,7 +51,7 @@ final class BackupCommand implements Callable<Integer> {
                     + " then the one that the settings describe.")
     private Optional<String> server = Optional.empty();
 
-    @Option(names = "--applied-only", description = RecoverCommand.APPLIED_ONLY)
+    @Option(names = "--applied-only", description = ClusterRecoverCommand.APPLIED_ONLY)
     private boolean appliedOnly;
 
     @Spec
@@ -65,8 +65,8 @@ final class BackupCommand implements Callable<Integer> {
         SynapConfig config = options.load();
         Path folder = config.persistence().dir().toAbsolutePath().normalize();
         Optional<String> named = server.or(this::configuredServer);
-        boolean hasData = named.isEmpty() && DataFolders.hasData(folder);
-        boolean isServed = hasData && DataFolders.isInUse(folder);
+        boolean hasData = named.isEmpty() && DataDirectoryChecks.hasData(folder);
+        boolean isServed = hasData && DataDirectoryChecks.isInUse(folder);
         // Any server can answer on the port. Only the default folder may be a leftover in the working folder.
         boolean isMeant = options.namesData() || isServed || (hasData && !isDefault(config));
         if (named.isEmpty() && isMeant && !isServed) {
@@ -78,7 +78,7 @@ final class BackupCommand implements Callable<Integer> {
             address = named.map(ServerAddress::parse).orElseGet(() -> addressOf(config));
             backup = askServer(address, filesOf(config), "backup-" + System.currentTimeMillis());
         } catch (IllegalArgumentException wrong) {
-            return Failures.print(spec.commandLine().getErr(), "synap: " + wrong.getMessage(), ExitCodes.USAGE);
+            return FatalErrorReporter.print(spec.commandLine().getErr(), "synap: " + wrong.getMessage(), ExitCodes.USAGE);
         }
         if (backup.isPresent()) {
             return takeOver(backup.get(), address, isMeant ? Optional.of(folder) : Optional.empty());
@@ -99,8 +99,8 @@ final class BackupCommand implements Callable<Integer> {
     }
 
     private int copy(Path folder) throws IOException {
-        DataFolders.refuseForeign(folder);
-        BackupReport report = Backup.create(folder, new DiskFiles(), target, !appliedOnly);
+        DataDirectoryChecks.refuseForeign(folder);
+        BackupReport report = Backup.create(folder, new DiskFileStore(), target, !appliedOnly);
         System.out.println(report.describe());
         report.warnings().forEach(each -> System.err.println(BackupReport.WARNING + each));
         return ExitCodes.OK;
@@ -142,7 +142,7 @@ final class BackupCommand implements Callable<Integer> {
             HttpRequest.Builder request = HttpRequest.newBuilder(address.http("/api/v1/backups?name=" + name))
                     .POST(HttpRequest.BodyPublishers.noBody());
             HttpResponse<String> answer =
-                    send(client, Login.of(System.getenv()).addTo(request).build(), address);
+                    send(client, CliCredentials.of(System.getenv()).addTo(request).build(), address);
             if (answer.statusCode() == UNAUTHORIZED
                     || (answer.statusCode() == FORBIDDEN && answer.body().contains("NO_PERMISSION"))) {
                 throw new IOException("the server at " + address
@@ -152,7 +152,7 @@ final class BackupCommand implements Callable<Integer> {
                 throw new IOException("the server at " + address + " refused: " + answer.body());
             }
             // The message begins with the folder, which ends with the name.
-            String message = JsonReading.parse(answer.body()).get("message").text();
+            String message = JsonValueParser.parse(answer.body()).get("message").text();
             message.lines()
                     .filter(line -> line.startsWith(BackupReport.WARNING))
                     .forEach(System.err::println);

@@ -1,9 +1,9 @@
 package io.synap.server.cli;
 
-import io.synap.replication.Persistence;
-import io.synap.replication.doctor.Doctor;
-import io.synap.replication.doctor.Examination;
-import io.synap.replication.files.DiskFiles;
+import io.synap.replication.NodePersistence;
+import io.synap.replication.doctor.DataDirectoryDoctor;
+import io.synap.replication.doctor.IntegrityReport;
+import io.synap.replication.files.DiskFileStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,9 +36,9 @@ final class DoctorCommand implements Callable<Integer> {
             System.out.println(directory + " is empty: nothing was stored there yet.");
             return ExitCodes.OK;
         }
-        DataFolders.refuseForeign(directory);
-        Doctor doctor = new Doctor(new DiskFiles(), Clock.systemUTC(), new SecureRandom());
-        Examination found = repair ? doctor.repair(directory) : doctor.examine(directory);
+        DataDirectoryChecks.refuseForeign(directory);
+        DataDirectoryDoctor doctor = new DataDirectoryDoctor(new DiskFileStore(), Clock.systemUTC(), new SecureRandom());
+        IntegrityReport found = repair ? doctor.repair(directory) : doctor.examine(directory);
         System.out.println(found.describe());
         if (repair && found.isDamaged()) {
             System.out.println("repaired.");
@@ -48,7 +48,7 @@ final class DoctorCommand implements Callable<Integer> {
 
     private static boolean isEmpty(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
-            return files.allMatch(file -> file.endsWith(Persistence.LOCK));
+            return files.allMatch(file -> file.endsWith(NodePersistence.LOCK));
         }
     }
 }

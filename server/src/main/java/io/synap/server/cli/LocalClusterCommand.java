@@ -1,6 +1,6 @@
 package io.synap.server.cli;
 
-import io.synap.replication.consensus.Member;
+import io.synap.replication.consensus.ClusterMember;
 import io.synap.server.account.SecretFile;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.SynapConfig;
@@ -81,7 +81,7 @@ final class LocalClusterCommand implements Callable<Integer> {
         if (!isFirstStart) {
             for (String node : config.cluster().nodes()) {
                 var _ = reserve(
-                        Member.parse(node).port(),
+                        ClusterMember.parse(node).port(),
                         "it is a Raft port in " + file + ", so this cluster may be running already");
             }
         }

@@ -18,11 +18,11 @@ final class LocalMemberMain {
     private LocalMemberMain() {}
 
     static void main(String[] options) {
-        ServerProgram.haltOnUncaughtError();
+        FastServerLauncher.haltOnUncaughtError();
         ServerCommand server = new ServerCommand(CommandLine.populateCommand(new ConfigOptions(), options));
         Thread.ofPlatform().name("synap-parent-watch").daemon().start(LocalMemberMain::exitWithParent);
         Thread.ofPlatform().name("synap-role-report").daemon().start(() -> reportRole(server));
-        System.exit(ServerProgram.run(server));
+        System.exit(FastServerLauncher.run(server));
     }
 
     private static void exitWithParent() {

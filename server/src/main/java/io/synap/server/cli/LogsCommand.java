@@ -1,8 +1,8 @@
 package io.synap.server.cli;
 
-import io.synap.analysis.file.FileMiner;
-import io.synap.analysis.parse.LineReader;
-import io.synap.cli.command.Failures;
+import io.synap.analysis.file.FilePatternMiner;
+import io.synap.analysis.parse.LogLineReader;
+import io.synap.cli.command.CliErrorReporter;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -38,20 +38,20 @@ final class LogsCommand {
             long bytesMax = Runtime.getRuntime().maxMemory() / 3;
             try (InputStream log = file.toString().equals("-") ? System.in : Files.newInputStream(file)) {
                 // System.out would hide a full disk.
-                report(FileMiner.mine(log, new FileOutputStream(FileDescriptor.out), bytesMax));
+                report(FilePatternMiner.mine(log, new FileOutputStream(FileDescriptor.out), bytesMax));
             } catch (IOException failure) {
-                if (!Failures.isClosedPipe(String.valueOf(failure.getMessage()))) {
+                if (!CliErrorReporter.isClosedPipe(String.valueOf(failure.getMessage()))) {
                     throw failure;
                 }
             }
             return ExitCodes.OK;
         }
 
-        private static void report(FileMiner.Summary summary) {
+        private static void report(FilePatternMiner.Summary summary) {
             if (summary.cutLines() > 0) {
                 System.err.printf(
                         "synap: %d of %d lines were read only up to %d bytes%n",
-                        summary.cutLines(), summary.lines(), LineReader.LINE_BYTES_MAX);
+                        summary.cutLines(), summary.lines(), LogLineReader.LINE_BYTES_MAX);
             }
             if (summary.evictedPatterns() > 0) {
                 System.err.printf(

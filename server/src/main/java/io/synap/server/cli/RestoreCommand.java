@@ -1,7 +1,7 @@
 package io.synap.server.cli;
 
 import io.synap.replication.backup.Restore;
-import io.synap.replication.files.DiskFiles;
+import io.synap.replication.files.DiskFileStore;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -24,11 +24,11 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        DataFolders.refuseForeign(backup);
+        DataDirectoryChecks.refuseForeign(backup);
         System.out.println(Restore.restore(
                         backup,
                         options.load().persistence().dir(),
-                        new DiskFiles(),
+                        new DiskFileStore(),
                         Clock.systemUTC(),
                         new SecureRandom())
                 .describe());

@@ -2,10 +2,10 @@ package io.synap.server.cli;
 
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.Version;
+import io.synap.server.lifecycle.ServerVersion;
 import io.synap.server.limit.HeapLimit;
 import io.synap.server.logging.Logging;
-import io.synap.server.node.RequestMemory;
+import io.synap.server.node.RequestHeapBudget;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.Objects;
@@ -38,14 +38,14 @@ final class ServerCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        var _ = Thread.ofPlatform().name("synap-native").daemon().start(NativeFunctions::link);
+        var _ = Thread.ofPlatform().name("synap-native").daemon().start(NativeFunctionPreloader::link);
         LoadedConfig loaded = options.loadWithPlaces();
-        Logging.start(loaded.config().withListener().logging(), Version.current());
+        Logging.start(loaded.config().withListener().logging(), ServerVersion.current());
         // First, because the signal would end a server that loads its data.
-        HangupSignal.reload(this::running);
+        SighupHandler.reload(this::running);
         SynapServer server = start(loaded);
         running = server;
-        HeapLimit.watch(loaded.config().cluster().enabled(), RequestMemory.OF_PROCESS::taken);
+        HeapLimit.watch(loaded.config().cluster().enabled(), RequestHeapBudget.OF_PROCESS::taken);
         Thread hook = Thread.ofPlatform().name("synap-stop").unstarted(this::stopRunning);
         Runtime.getRuntime().addShutdownHook(hook);
         Logging.started();

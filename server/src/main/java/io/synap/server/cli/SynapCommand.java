@@ -3,7 +3,7 @@ package io.synap.server.cli;
 import io.synap.cli.ClientCommands;
 import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.HelpCommand;
-import io.synap.server.lifecycle.Version;
+import io.synap.server.lifecycle.ServerVersion;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -29,7 +29,7 @@ public final class SynapCommand {
     static final class Versions implements IVersionProvider {
         @Override
         public String[] getVersion() {
-            return new String[] {"synap " + Version.current()};
+            return new String[] {"synap " + ServerVersion.current()};
         }
     }
 
@@ -38,16 +38,16 @@ public final class SynapCommand {
         try (CommandContext here = CommandContext.ofProcess()) {
             CommandLine line = new CommandLine(new SynapCommand());
             line.setExecutionExceptionHandler(
-                    (failure, command, parsed) -> Failures.explain(failure, command.getErr()));
+                    (failure, command, parsed) -> FatalErrorReporter.explain(failure, command.getErr()));
             Objects.requireNonNull(line.getSubcommands().get("logs"))
-                    .addSubcommand("worker", WorkerCommand.command().toSpec(here, List.of()));
+                    .addSubcommand("worker", LogWorkerCommand.command().toSpec(here, List.of()));
             ClientCommands.addTo(line, here, arguments);
             ClientCommands.addToGroup(line, "config", ConfigCheckCommand::new);
             ClientCommands.addToGroup(line, "cluster", LocalClusterCommand::new);
-            ClientCommands.addToGroup(line, "cluster", RecoverCommand::new);
-            Optional<String> misread = ArgumentEncoding.misread(arguments);
+            ClientCommands.addToGroup(line, "cluster", ClusterRecoverCommand::new);
+            Optional<String> misread = ArgumentEncodingCheck.misread(arguments);
             if (misread.isPresent()) {
-                return Failures.print(
+                return FatalErrorReporter.print(
                         line.getErr(),
                         "error: USAGE '" + misread.get()
                                 + "' is not UTF-8\nhint: write it in UTF-8, under a locale such as"

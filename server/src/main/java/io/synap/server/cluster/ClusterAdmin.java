@@ -3,12 +3,12 @@ package io.synap.server.cluster;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.consensus.ClusterStatus;
-import io.synap.replication.consensus.Group;
-import io.synap.replication.consensus.Setup;
-import io.synap.replication.consensus.Spare;
-import io.synap.server.node.Node;
-import io.synap.server.shards.GroupAdmin;
-import io.synap.server.shards.GroupClients;
+import io.synap.replication.consensus.RaftGroupClient;
+import io.synap.replication.consensus.MemberCapabilities;
+import io.synap.replication.consensus.SpareStatus;
+import io.synap.server.node.DataNode;
+import io.synap.server.shards.ShardGroupAdmin;
+import io.synap.server.shards.GroupLeaderClientFactory;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -24,17 +24,17 @@ import org.slf4j.LoggerFactory;
 /** The admin operations of a cluster: status, drain and membership changes. Thread-safe; its methods never block. */
 public final class ClusterAdmin {
     private static final long ELECTION_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterAdmin.class);
 
-    private final Group group;
+    private final RaftGroupClient group;
     private final String self;
-    private final GroupAdmin groups;
+    private final ShardGroupAdmin groups;
 
     /** @param self the name of this member */
-    public ClusterAdmin(Group group, String self, Node node) {
-        this.groups = new GroupAdmin(new GroupClients(node, group));
+    public ClusterAdmin(RaftGroupClient group, String self, DataNode node) {
+        this.groups = new ShardGroupAdmin(new GroupLeaderClientFactory(node, group));
         this.group = group;
         this.self = self;
     }
@@ -47,49 +47,49 @@ public final class ClusterAdmin {
     /**
      * A cluster at one moment.
      *
-     * @param setups those of the members that responded, by name
+     * @param capabilities those of the members that responded, by name
      */
-    public record Overview(ClusterStatus status, Map<String, Setup> setups) {
+    public record Overview(ClusterStatus status, Map<String, MemberCapabilities> capabilities) {
         /** The highest feature level that a member knows. */
         public int featureLevel() {
-            return setups.values().stream().mapToInt(Setup::level).max().orElse(1);
+            return capabilities.values().stream().mapToInt(MemberCapabilities::level).max().orElse(1);
         }
 
         /** The limits of a member that differ from those of the leader. */
         public List<String> differences(String member) {
-            Setup leader = setups.get(status.leader());
-            Setup its = setups.get(member);
+            MemberCapabilities leader = capabilities.get(status.leader());
+            MemberCapabilities its = capabilities.get(member);
             return leader == null || its == null ? List.of() : its.differences(leader);
         }
     }
 
     /** Asks all members; fails with CLUSTER_REFUSED if none answers. */
     public CompletionStage<Overview> status() {
-        return aside(() -> {
+        return runAsync(() -> {
             ClusterStatus status = group.status();
-            List<String> answering = status.members().stream()
-                    .filter(ClusterStatus.State::answers)
+            List<String> reachable = status.members().stream()
+                    .filter(ClusterStatus.MemberProgress::reachable)
                     .map(each -> each.member().name())
                     .toList();
-            Map<String, Setup> setups = MemberSetups.fetch(group, answering);
-            List<Spare> spares = spares(status);
-            spares.forEach(each -> setups.put(each.member().name(), each.setup()));
+            Map<String, MemberCapabilities> setups = MemberCapabilitiesCache.fetch(group, reachable);
+            List<SpareStatus> spares = spares(status);
+            spares.forEach(each -> setups.put(each.member().name(), each.capabilities()));
             return new Overview(status.with(spares), setups);
         });
     }
 
     /** Only the leader knows them. */
-    private List<Spare> spares(ClusterStatus status) {
+    private List<SpareStatus> spares(ClusterStatus status) {
         try {
             if (status.member(status.leader())
-                    .filter(ClusterStatus.State::answers)
+                    .filter(ClusterStatus.MemberProgress::reachable)
                     .isPresent()) {
                 return group.spares(status.leader()).stream()
                         .filter(each -> status.member(each.member().name()).isEmpty())
                         .toList();
             }
-        } catch (IOException away) {
-            LOG.debug("{} does not answer", status.leader(), away);
+        } catch (IOException unreachable) {
+            LOG.debug("{} does not answer", status.leader(), unreachable);
         }
         return List.of();
     }
@@ -130,11 +130,11 @@ public final class ClusterAdmin {
 
     private void transfer(String leader, @Nullable String successor, long client) throws IOException {
         if (successor == null) {
-            group.handOver(leader, client);
+            group.transferLeadership(leader, client);
             return;
         }
-        group.handOver(leader, client, successor);
-        String elected = awaitOther(leader).leader();
+        group.transferLeadership(leader, client, successor);
+        String elected = awaitOtherLeader(leader).leader();
         if (!elected.equals(successor)) {
             throw new IOException(elected + " has won the election instead of " + successor);
         }
@@ -150,46 +150,46 @@ public final class ClusterAdmin {
         return change(() -> {
             ClusterStatus status = group.status();
             ensureMember(status, member);
-            List<ClusterStatus.State> rest = status.members().stream()
+            List<ClusterStatus.MemberProgress> rest = status.members().stream()
                     .filter(each -> !each.member().name().equals(member))
                     .toList();
-            long answering = rest.stream().filter(ClusterStatus.State::answers).count();
-            if (answering * 2 <= rest.size()) {
+            long reachable = rest.stream().filter(ClusterStatus.MemberProgress::reachable).count();
+            if (reachable * 2 <= rest.size()) {
                 throw new IOException("without " + member + " the cluster would have " + rest.size()
-                        + " members, of which " + answering + " run; that is no majority");
+                        + " members, of which " + reachable + " run; that is no majority");
             }
             if (status.leader().equals(member)) {
-                group.handOver(member, member.equals(self) ? client : 0);
-                status = awaitOther(member);
+                group.transferLeadership(member, member.equals(self) ? client : 0);
+                status = awaitOtherLeader(member);
             }
             group.remove(member, status);
             return true;
         });
     }
 
-    /** See {@link GroupAdmin#list}. */
-    public CompletionStage<List<GroupAdmin.Shown>> groups() {
-        return aside(groups::list);
+    /** See {@link ShardGroupAdmin#list}. */
+    public CompletionStage<List<ShardGroupAdmin.GroupOverview>> groups() {
+        return runAsync(groups::list);
     }
 
-    /** See {@link GroupAdmin#add}. */
+    /** See {@link ShardGroupAdmin#add}. */
     public CompletionStage<Integer> addGroup(String members) {
-        return aside(() -> groups.add(members));
+        return runAsync(() -> groups.add(members));
     }
 
-    /** See {@link GroupAdmin#remove}. */
+    /** See {@link ShardGroupAdmin#remove}. */
     public CompletionStage<Boolean> removeGroup(int number) {
-        return aside(() -> groups.remove(number));
+        return runAsync(() -> groups.remove(number));
     }
 
-    /** See {@link GroupAdmin#takeOver}. */
+    /** See {@link ShardGroupAdmin#takeOver}. */
     public CompletionStage<Integer> takeOver(int to, List<Integer> lost) {
-        return aside(() -> groups.takeOver(to, lost));
+        return runAsync(() -> groups.takeOver(to, lost));
     }
 
-    /** See {@link GroupAdmin#move}. */
+    /** See {@link ShardGroupAdmin#move}. */
     public CompletionStage<Boolean> move(int shard, int to) {
-        return aside(() -> groups.move(shard, to));
+        return runAsync(() -> groups.move(shard, to));
     }
 
     private boolean isSpare(ClusterStatus status, String name) {
@@ -207,14 +207,14 @@ public final class ClusterAdmin {
     }
 
     /** The status when another member leads. */
-    private ClusterStatus awaitOther(String former) throws IOException {
+    private ClusterStatus awaitOtherLeader(String former) throws IOException {
         long deadline = System.nanoTime() + ELECTION_NANOS_MAX;
         ClusterStatus status = group.status();
         while (status.leader().isEmpty() || status.leader().equals(former)) {
             if (System.nanoTime() - deadline > 0) {
                 throw new IOException("no other member leads");
             }
-            LockSupport.parkNanos(LOOK_NANOS);
+            LockSupport.parkNanos(POLL_NANOS);
             status = group.status();
         }
         return status;
@@ -227,11 +227,11 @@ public final class ClusterAdmin {
 
     /** A change that the leader does not answer is not refused: it can still happen. */
     private static CompletionStage<Boolean> change(Work<Boolean> work) {
-        return aside(() -> {
+        return runAsync(() -> {
             try {
                 return work.run();
             } catch (IOException failed) {
-                if (!Group.isUnanswered(failed)) {
+                if (!RaftGroupClient.isOutcomeUnknown(failed)) {
                     throw failed;
                 }
                 LOG.warn("the leader has not answered a change of the cluster: {}", failed.getMessage());
@@ -243,7 +243,7 @@ public final class ClusterAdmin {
         });
     }
 
-    private static <T> CompletionStage<T> aside(Work<T> work) {
+    private static <T> CompletionStage<T> runAsync(Work<T> work) {
         CompletableFuture<T> done = new CompletableFuture<>();
         Thread.ofVirtual().name("synap-cluster-admin").start(() -> {
             try {

@@ -1,20 +1,20 @@
 package io.synap.server.cluster;
 
-import io.synap.engine.record.RecordState;
+import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.TimedValue;
 import io.synap.server.node.FeatureLevel;
-import io.synap.server.node.Groups;
-import io.synap.server.node.Leadership;
-import io.synap.server.node.Node;
-import io.synap.server.node.Records;
-import io.synap.server.node.Role;
-import io.synap.server.shards.GroupClient.Body;
-import io.synap.server.shards.StateSync;
-import io.synap.server.shards.Wire;
+import io.synap.server.node.ShardGroupTopology;
+import io.synap.server.node.LeaderTracker;
+import io.synap.server.node.DataNode;
+import io.synap.server.node.SystemRecordService;
+import io.synap.server.node.ReplicationRole;
+import io.synap.server.shards.GroupLeaderClient.Body;
+import io.synap.server.shards.ClusterStateSync;
+import io.synap.server.shards.GroupRpcCodec;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -40,13 +40,13 @@ public final class ClusterSettings {
     /** The first leader of a cluster raises the feature level within this time. */
     private static final long LEVEL_MILLIS_MAX = 1000;
 
-    private final Node node;
+    private final DataNode node;
     private final LiveSettings live;
     /** Orders the writes of the record. */
     private final ReentrantLock writing = new ReentrantLock();
 
     /** Applies the stored settings and their later changes, if the node belongs to a cluster. */
-    public ClusterSettings(Node node, LiveSettings live) {
+    public ClusterSettings(DataNode node, LiveSettings live) {
         this.node = node;
         this.live = live;
         if (node.leadership() != null) {
@@ -57,9 +57,9 @@ public final class ClusterSettings {
     }
 
     /** Starts to commit changes. */
-    public void connect(StateSync sync) {
-        sync.rpc().on(READ, in -> answerRead(sync, in));
-        sync.rpc().on(WRITE, in -> answerWrite(sync, in));
+    public void connect(ClusterStateSync sync) {
+        sync.rpc().on(READ, in -> handleRead(sync, in));
+        sync.rpc().on(WRITE, in -> handleWrite(sync, in));
         sync.onPull(RECORD, () -> pull(sync));
         sync.repeat("pending settings", () -> {
             Map<String, TimedValue> pending = live.pending();
@@ -73,7 +73,7 @@ public final class ClusterSettings {
         });
     }
 
-    private boolean commit(StateSync sync, Map<String, String> changes, long beginNanos)
+    private boolean commit(ClusterStateSync sync, Map<String, String> changes, long beginNanos)
             throws IOException, InterruptedException {
         boolean committed =
                 (sync.isFirstGroup() || sync.isEnabled()) && send(sync, live.timed(changes), true, beginNanos);
@@ -87,17 +87,17 @@ public final class ClusterSettings {
     }
 
     /** Commits changes, within a deadline that includes their time in the job queue. Returns false if group 1 lacks the feature level. */
-    private boolean send(StateSync sync, Map<String, TimedValue> changes, boolean direct, long beginNanos)
+    private boolean send(ClusterStateSync sync, Map<String, TimedValue> changes, boolean direct, long beginNanos)
             throws IOException, InterruptedException {
-        long millis = Leadership.WAIT_MILLIS_MAX - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
+        long millis = LeaderTracker.WAIT_MILLIS_MAX - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
         try {
-            Map<String, TimedValue> committed = read(sync.rpc().insist(() -> Groups.FIRST, millis, WRITE, out -> {
+            Map<String, TimedValue> committed = read(sync.rpc().callWithRetry(() -> ShardGroupTopology.FIRST, millis, WRITE, out -> {
                 out.writeBoolean(direct);
                 write(out, changes);
             }));
             sync.notifyGroups(RECORD);
             // A follower applies the commit a moment later, and its client must read its own write.
-            await(Leadership.AGE_MILLIS_MAX, () -> stored().equals(storedWith(committed, false)));
+            await(LeaderTracker.AGE_MILLIS_MAX, () -> stored().equals(storedWith(committed, false)));
             recordChanged(RECORD);
             return true;
         } catch (SynapException refused) {
@@ -108,7 +108,7 @@ public final class ClusterSettings {
         }
     }
 
-    private Body answerWrite(StateSync sync, DataInputStream in) throws IOException, InterruptedException {
+    private Body handleWrite(ClusterStateSync sync, DataInputStream in) throws IOException, InterruptedException {
         await(LEVEL_MILLIS_MAX, sync::isEnabled);
         node.featureLevel().use(FeatureLevel.SHARED_STATE, true);
         writing.lockInterruptibly();
@@ -118,7 +118,7 @@ public final class ClusterSettings {
             store(values);
             return out -> write(out, values);
         } catch (SynapException refused) {
-            if (node.role() != Role.PRIMARY) {
+            if (node.role() != ReplicationRole.PRIMARY) {
                 // The sender repeats the RPC at the next leader.
                 throw new IOException("this server has stepped down", refused);
             }
@@ -128,19 +128,19 @@ public final class ClusterSettings {
         }
     }
 
-    private Body answerRead(StateSync sync, DataInputStream in) throws IOException, InterruptedException {
+    private Body handleRead(ClusterStateSync sync, DataInputStream in) throws IOException, InterruptedException {
         Map<String, TimedValue> values = stored();
         if (!values.equals(read(in))) {
-            sync.rpc().confirm();
+            sync.rpc().awaitCommitted();
         }
         return out -> write(out, values);
     }
 
-    private void pull(StateSync sync) throws IOException, InterruptedException {
+    private void pull(ClusterStateSync sync) throws IOException, InterruptedException {
         writing.lockInterruptibly();
         try {
             Map<String, TimedValue> own = stored();
-            Map<String, TimedValue> first = read(sync.rpc().ask(Groups.FIRST, READ, out -> write(out, own)));
+            Map<String, TimedValue> first = read(sync.rpc().call(ShardGroupTopology.FIRST, READ, out -> write(out, own)));
             if (!first.equals(own)) {
                 store(first);
             }
@@ -150,8 +150,8 @@ public final class ClusterSettings {
     }
 
     private void store(Map<String, TimedValue> values) throws IOException, InterruptedException {
-        Bytes encoded = Bytes.of(Wire.bytes(out -> write(out, values)));
-        StateSync.await(node.records().put(RECORD, encoded, Records.ANY_VERSION));
+        Bytes encoded = Bytes.of(GroupRpcCodec.bytes(out -> write(out, values)));
+        ClusterStateSync.await(node.records().put(RECORD, encoded, SystemRecordService.ANY_VERSION));
         LOG.info("the replicated settings are {}", values);
     }
 
@@ -170,7 +170,7 @@ public final class ClusterSettings {
     }
 
     private Map<String, TimedValue> stored() {
-        RecordState record = node.records().get(RECORD);
+        SystemRecordState record = node.records().get(RECORD);
         try {
             return record == null
                     ? Map.of()
@@ -184,8 +184,8 @@ public final class ClusterSettings {
     private static void write(DataOutputStream out, Map<String, TimedValue> values) throws IOException {
         out.writeInt(values.size());
         for (var each : values.entrySet()) {
-            Wire.write(out, each.getKey());
-            Wire.write(out, each.getValue().text());
+            GroupRpcCodec.write(out, each.getKey());
+            GroupRpcCodec.write(out, each.getValue().text());
             out.writeLong(each.getValue().millis());
         }
     }
@@ -193,7 +193,7 @@ public final class ClusterSettings {
     private static Map<String, TimedValue> read(DataInputStream in) throws IOException {
         Map<String, TimedValue> values = new TreeMap<>();
         for (int left = in.readInt(); left > 0; left--) {
-            values.put(Wire.text(in), new TimedValue(Wire.text(in), in.readLong()));
+            values.put(GroupRpcCodec.text(in), new TimedValue(GroupRpcCodec.text(in), in.readLong()));
         }
         return values;
     }

@@ -1,11 +1,11 @@
 package io.synap.server.cluster;
 
 import io.synap.replication.consensus.ClusterStatus;
-import io.synap.replication.consensus.Consensus;
-import io.synap.replication.consensus.Setup;
-import io.synap.replication.log.AgreedLog;
-import io.synap.server.node.Node;
-import io.synap.server.node.Role;
+import io.synap.replication.consensus.RaftNode;
+import io.synap.replication.consensus.MemberCapabilities;
+import io.synap.replication.log.ReplicatedLog;
+import io.synap.server.node.DataNode;
+import io.synap.server.node.ReplicationRole;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,29 +56,29 @@ final class LeadershipTransfer {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long COMMIT_MILLIS_MAX = 1_000;
 
-    private final Node node;
-    private final AgreedLog log;
-    private final MemberSetups setups;
+    private final DataNode node;
+    private final ReplicatedLog log;
+    private final MemberCapabilitiesCache capabilitiesCache;
 
-    LeadershipTransfer(Node node, AgreedLog log, MemberSetups setups) {
+    LeadershipTransfer(DataNode node, ReplicatedLog log, MemberCapabilitiesCache capabilitiesCache) {
         this.node = node;
         this.log = log;
-        this.setups = setups;
+        this.capabilitiesCache = capabilitiesCache;
     }
 
     /** @throws IOException if this member still leads; the message has the reason */
-    void run(Consensus consensus, Request request) throws IOException, InterruptedException {
-        ClusterStatus status = consensus.status();
+    void run(RaftNode raftNode, Request request) throws IOException, InterruptedException {
+        ClusterStatus status = raftNode.status();
         List<String> successors = successors(status, request);
         stopWrites(request);
         long begin = System.nanoTime();
-        boolean committed = log.resign(COMMIT_MILLIS_MAX);
+        boolean committed = log.prepareTransfer(COMMIT_MILLIS_MAX);
         if (committed) {
             var _ = node.clients().disconnect(client -> client.id() != request.client());
             for (String successor : successors) {
-                if (consensus.handOver(successor)) {
-                    log.follow();
-                    node.become(Role.REPLICA);
+                if (raftNode.transferLeadership(successor)) {
+                    log.becomeFollower();
+                    node.become(ReplicationRole.REPLICA);
                     LOG.info(
                             "{} leads the cluster instead of this server, which did not write for {} ms",
                             successor,
@@ -86,10 +86,10 @@ final class LeadershipTransfer {
                     return;
                 }
             }
-            log.lead(status.term(), consensus);
+            log.becomeLeader(status.term(), raftNode);
         }
-        node.become(Role.REPLICA);
-        node.become(Role.PRIMARY);
+        node.become(ReplicationRole.REPLICA);
+        node.become(ReplicationRole.PRIMARY);
         throw new IOException(committed ? "no other member takes over" : "the members do not agree in time");
     }
 
@@ -97,7 +97,7 @@ final class LeadershipTransfer {
         if (request.isExpired()) {
             throw new IOException("the leader is busy, and has not started the leadership transfer; retry later");
         }
-        while (node.holds().isAnyHeld() || !node.tryBecome(Role.LOADING)) {
+        while (node.longScriptLocks().isAnyHeld() || !node.tryBecome(ReplicationRole.LOADING)) {
             LockSupport.parkNanos(POLL_NANOS);
             if (request.isExpired() || Thread.currentThread().isInterrupted()) {
                 throw new IOException("a script is running on the leader, which keeps its leadership; retry after the"
@@ -116,30 +116,30 @@ final class LeadershipTransfer {
                             ? "no other member can lead now; './synap cluster status' shows them"
                             : request.successor() + " does not answer the leader");
         }
-        Map<String, Setup> answers = setups.fetch(voters);
+        Map<String, MemberCapabilities> responses = capabilitiesCache.fetch(voters);
         List<String> suitable = new ArrayList<>();
         List<String> objections = new ArrayList<>();
         for (String name : voters) {
-            Setup setup = answers.get(name);
-            if (setup == null) {
+            MemberCapabilities capabilities = responses.get(name);
+            if (capabilities == null) {
                 objections.add(name + " does not answer");
-            } else if (hasMemory(setup.memoryBytesMax(), request.reason())) {
+            } else if (hasMemory(capabilities.memoryBytesMax(), request.reason())) {
                 suitable.add(name);
             } else {
-                objections.add(name + " has a memory.max of " + (setup.memoryBytesMax() >> 20) + Setup.MEGABYTES);
+                objections.add(name + " has a memory.max of " + (capabilities.memoryBytesMax() >> 20) + MemberCapabilities.MEGABYTES);
             }
         }
         if (suitable.isEmpty() && request.reason() != Reason.SHUTDOWN) {
             throw new IOException("no successor can take over the "
-                    + Math.ceilDiv(node.budget().usedBytes(), 1 << 20) + Setup.MEGABYTES + " of data: "
+                    + Math.ceilDiv(node.budget().usedBytes(), 1 << 20) + MemberCapabilities.MEGABYTES + " of data: "
                     + String.join(", ", objections));
         }
         return suitable.isEmpty() ? voters : suitable;
     }
 
     private boolean hasMemory(long limit, Reason reason) {
-        long own = setups.own().memoryBytesMax();
+        long own = capabilitiesCache.own().memoryBytesMax();
         return limit >= node.budget().usedBytes()
-                || (reason == Reason.OUT_OF_MEMORY ? Setup.isMoreMemory(limit, own) : !Setup.isMoreMemory(own, limit));
+                || (reason == Reason.OUT_OF_MEMORY ? MemberCapabilities.isMoreMemory(limit, own) : !MemberCapabilities.isMoreMemory(own, limit));
     }
 }

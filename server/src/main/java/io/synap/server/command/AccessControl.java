@@ -2,8 +2,8 @@ package io.synap.server.command;
 
 import io.synap.protocol.error.SynapException;
 import io.synap.server.security.Authenticator;
-import io.synap.server.security.ConnectedClient;
-import io.synap.server.security.Identity;
+import io.synap.server.security.ConnectionAuthState;
+import io.synap.server.security.ClientIdentity;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * anything. Thread-safe.
  *
  * <p>This check knows the command, not the names in its arguments. A handler checks each name when it reads it, see {@link
- * AllowedNames}.
+ * ResourceAccessFilter}.
  */
 public final class AccessControl {
     /** A reason to refuse commands beside missing permissions, such as the role of the node. Thread-safe. */
@@ -33,18 +33,18 @@ public final class AccessControl {
         long clientId();
 
         /** Who the client is. */
-        Identity identity();
+        ClientIdentity identity();
 
         /** Its connection. */
-        ConnectedClient who();
+        ConnectionAuthState who();
 
         /** Whether the client accepts stale reads from a follower. */
-        default boolean acceptsOlderData() {
+        default boolean allowsStaleReads() {
             return false;
         }
 
         /** Whether it is a cluster client of Redis, which chooses the member for each command itself. */
-        default boolean knowsSlots() {
+        default boolean isClusterAware() {
             return false;
         }
     }

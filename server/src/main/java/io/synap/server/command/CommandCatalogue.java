@@ -12,23 +12,23 @@ import org.jspecify.annotations.Nullable;
  * {@link #ALL}: it stays the same while the process lives, for counters in plain arrays.
  */
 public final class CommandCatalogue {
-    public static final List<CommandSpec> ALL = RowCatalogue.after(Stream.of(
-                    KeyCatalogue.ALL,
-                    HashCatalogue.ALL,
-                    SetCatalogue.ALL,
-                    SortedSetCatalogue.ALL,
-                    GeoCatalogue.ALL,
-                    ListCatalogue.ALL,
-                    BitCatalogue.ALL,
-                    ScriptCatalogue.ALL,
-                    StreamCatalogue.ALL,
-                    TopicCatalogue.ALL,
-                    QueueCatalogue.ALL,
-                    PubSubCatalogue.ALL,
-                    ServerCatalogue.ALL,
-                    AccountCatalogue.ALL,
-                    PerformanceCatalogue.ALL,
-                    LogCatalogue.ALL)
+    public static final List<CommandSpec> ALL = CollectionCommandCatalogue.after(Stream.of(
+                    KeyCommandCatalogue.ALL,
+                    HashCommandCatalogue.ALL,
+                    SetCommandCatalogue.ALL,
+                    SortedSetCommandCatalogue.ALL,
+                    GeoCommandCatalogue.ALL,
+                    ListCommandCatalogue.ALL,
+                    BitmapCommandCatalogue.ALL,
+                    ScriptCommandCatalogue.ALL,
+                    StreamCommandCatalogue.ALL,
+                    TopicCommandCatalogue.ALL,
+                    QueueCommandCatalogue.ALL,
+                    PubSubCommandCatalogue.ALL,
+                    ServerCommandCatalogue.ALL,
+                    AccountCommandCatalogue.ALL,
+                    PerformanceCommandCatalogue.ALL,
+                    LogCommandCatalogue.ALL)
             .flatMap(List::stream)
             .toList());
 

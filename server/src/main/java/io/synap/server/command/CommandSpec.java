@@ -2,12 +2,12 @@ package io.synap.server.command;
 
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
-import io.synap.server.quota.RequestClass;
-import io.synap.server.security.Domain;
-import io.synap.server.security.Identity;
+import io.synap.server.quota.RateLimitClass;
+import io.synap.server.security.PermissionDomain;
+import io.synap.server.security.ClientIdentity;
 import io.synap.server.security.MissingGrantException;
 import io.synap.server.security.Permission;
-import io.synap.server.security.Rights;
+import io.synap.server.security.EffectivePermissions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -28,10 +28,10 @@ public final class CommandSpec {
      *
      * @param argument the field of the JSON payload
      */
-    public record Name(Resource resource, String argument) {}
+    public record Name(ResourceKind resource, String argument) {}
 
     private final String name;
-    private final Family family;
+    private final CommandFamily family;
     private final Permission permission;
     private final String summary;
     private boolean named = true;
@@ -40,25 +40,25 @@ public final class CommandSpec {
     private KeySpec keys = KeySpec.NONE;
     private Set<CommandFlag> flags;
     private List<Name> names = List.of();
-    private Shape takes = Shape.NONE;
-    private Shape answers = Shape.NONE;
+    private FieldSchema takes = FieldSchema.NONE;
+    private FieldSchema answers = FieldSchema.NONE;
     private boolean waits;
-    private Retry retry;
+    private RetrySafety retry;
     private String label;
     private Set<Permission> needs;
-    private Domain domain;
+    private PermissionDomain domain;
     private boolean onAll;
     private boolean secrets;
     private boolean dangerous;
-    private @Nullable RequestClass requestClass;
+    private @Nullable RateLimitClass requestClass;
 
-    private CommandSpec(String name, Family family, Permission permission, String summary, Set<CommandFlag> flags) {
+    private CommandSpec(String name, CommandFamily family, Permission permission, String summary, Set<CommandFlag> flags) {
         this.name = name;
         this.family = family;
         this.permission = permission;
         this.summary = summary;
         this.flags = flags;
-        this.retry = permission == Permission.READ ? Retry.FREELY : Retry.NEVER;
+        this.retry = permission == Permission.READ ? RetrySafety.FREELY : RetrySafety.NEVER;
         this.label = name.substring(name.indexOf('.') + 1);
         this.needs = EnumSet.of(permission);
         this.domain = family.domain();
@@ -95,22 +95,22 @@ public final class CommandSpec {
     }
 
     /** One that reads what is stored. */
-    static CommandSpec read(Family family, String name, String summary) {
+    static CommandSpec read(CommandFamily family, String name, String summary) {
         return new CommandSpec(name, family, Permission.READ, summary, EnumSet.of(CommandFlag.READONLY));
     }
 
     /** One that changes what is stored. */
-    static CommandSpec write(Family family, String name, String summary) {
+    static CommandSpec write(CommandFamily family, String name, String summary) {
         return new CommandSpec(name, family, Permission.WRITE, summary, EnumSet.of(CommandFlag.WRITE));
     }
 
     /** One that creates, changes or removes what holds messages or events. */
-    static CommandSpec configure(Family family, String name, String summary) {
+    static CommandSpec configure(CommandFamily family, String name, String summary) {
         return new CommandSpec(name, family, Permission.CONFIGURE, summary, EnumSet.of(CommandFlag.WRITE));
     }
 
     /** One that is about nothing stored. */
-    static CommandSpec other(Family family, Permission permission, String name, String summary) {
+    static CommandSpec other(CommandFamily family, Permission permission, String name, String summary) {
         return new CommandSpec(name, family, permission, summary, EnumSet.noneOf(CommandFlag.class));
     }
 
@@ -154,7 +154,7 @@ public final class CommandSpec {
     }
 
     /** These arguments hold names. */
-    CommandSpec of(Resource resource, String... arguments) {
+    CommandSpec of(ResourceKind resource, String... arguments) {
         List<Name> all = new ArrayList<>(names);
         for (String argument : arguments) {
             all.add(new Name(resource, argument));
@@ -162,29 +162,29 @@ public final class CommandSpec {
         return with(spec -> spec.names = List.copyOf(all));
     }
 
-    /** The fields of its JSON payload beside the names, as {@link Shape#of} reads them. */
+    /** The fields of its JSON payload beside the names, as {@link FieldSchema#of} reads them. */
     CommandSpec takes(String fields) {
-        return takes(Shape.of(fields));
+        return takes(FieldSchema.of(fields));
     }
 
-    CommandSpec takes(Shape fields) {
+    CommandSpec takes(FieldSchema fields) {
         return with(spec -> spec.takes = fields);
     }
 
-    CommandSpec answers(Shape fields) {
+    CommandSpec answers(FieldSchema fields) {
         return with(spec -> spec.answers = fields);
     }
 
     /** The fields of its JSON result, if that is an object. */
     CommandSpec answers(String fields) {
-        return answers(Shape.of(fields));
+        return answers(FieldSchema.of(fields));
     }
 
     CommandSpec waiting() {
         return with(spec -> spec.waits = true);
     }
 
-    CommandSpec retried(Retry when) {
+    CommandSpec retried(RetrySafety when) {
         return with(spec -> spec.retry = when);
     }
 
@@ -204,12 +204,12 @@ public final class CommandSpec {
     }
 
     /** How it counts in the client's quota, if that does not follow from the rest. */
-    CommandSpec counts(RequestClass as) {
+    CommandSpec counts(RateLimitClass as) {
         return with(spec -> spec.requestClass = as);
     }
 
     /** It is about resources of another domain than its family. */
-    CommandSpec on(Domain other) {
+    CommandSpec on(PermissionDomain other) {
         return with(spec -> spec.domain = other);
     }
 
@@ -233,7 +233,7 @@ public final class CommandSpec {
         return redisName;
     }
 
-    public Family family() {
+    public CommandFamily family() {
         return family;
     }
 
@@ -242,7 +242,7 @@ public final class CommandSpec {
     }
 
     /** The kind of resources that {@link #require} is about. */
-    public Domain domain() {
+    public PermissionDomain domain() {
         return domain;
     }
 
@@ -256,8 +256,8 @@ public final class CommandSpec {
      *
      * @throws SynapException UNAUTHENTICATED or NO_PERMISSION
      */
-    void admit(Identity client) {
-        Rights rights = client.rights();
+    void admit(ClientIdentity client) {
+        EffectivePermissions rights = client.rights();
         if (rights.isUnlimited() || has(CommandFlag.NO_AUTH)) {
             return;
         }
@@ -272,16 +272,16 @@ public final class CommandSpec {
         }
         for (Permission each : needs) {
             if (onAll && !rights.allowAll(domain, each)) {
-                throw Rights.missing(domain, each, "*");
+                throw EffectivePermissions.missing(domain, each, "*");
             }
             if (!rights.allowAny(domain, each)) {
-                throw Rights.missing(domain, each, "");
+                throw EffectivePermissions.missing(domain, each, "");
             }
         }
     }
 
     /** Whether the client could execute it with some name. */
-    public boolean admits(Identity client) {
+    public boolean admits(ClientIdentity client) {
         try {
             admit(client);
             return true;
@@ -292,11 +292,11 @@ public final class CommandSpec {
 
     /** Whether every authenticated client may execute it. */
     public boolean isForEveryone() {
-        return family == Family.CONNECTION || (family == Family.SERVER && permission == Permission.READ && !onAll);
+        return family == CommandFamily.CONNECTION || (family == CommandFamily.SERVER && permission == Permission.READ && !onAll);
     }
 
     /** Whether the client may execute the command with every name, so that names need no check. */
-    boolean allowsAll(Rights rights) {
+    boolean allowsAll(EffectivePermissions rights) {
         if (rights.isUnlimited()) {
             return true;
         }
@@ -309,7 +309,7 @@ public final class CommandSpec {
     }
 
     /** Whether the client may execute the command with this name. */
-    boolean allows(Rights rights, long name, int length) {
+    boolean allows(EffectivePermissions rights, long name, int length) {
         for (Permission each : needs) {
             if (!rights.allow(domain, each, name, length)) {
                 return false;
@@ -323,33 +323,33 @@ public final class CommandSpec {
      *
      * @throws SynapException NO_PERMISSION, with the missing permission
      */
-    void require(Rights rights, NativeRange name) {
+    void require(EffectivePermissions rights, NativeRange name) {
         for (Permission each : needs) {
             rights.require(domain, each, name);
         }
     }
 
     /** As {@link #require}, for all names that match a pattern. */
-    void requirePattern(Rights rights, byte[] pattern) {
+    void requirePattern(EffectivePermissions rights, byte[] pattern) {
         for (Permission each : needs) {
             rights.requirePattern(domain, each, pattern);
         }
     }
 
     /** How it counts in the client's quota. Commands that search or change everything, or operate the server, are expensive. */
-    public RequestClass requestClass() {
-        RequestClass own = requestClass;
+    public RateLimitClass requestClass() {
+        RateLimitClass own = requestClass;
         if (own != null) {
             return own;
         }
         boolean onData = has(CommandFlag.READONLY) || has(CommandFlag.WRITE);
         boolean onAnyName = names.isEmpty() && !keys.any() && !has(CommandFlag.FAST);
-        return onAnyName && (onData || permission == Permission.ADMIN) ? RequestClass.EXPENSIVE : RequestClass.GENERAL;
+        return onAnyName && (onData || permission == Permission.ADMIN) ? RateLimitClass.EXPENSIVE : RateLimitClass.GENERAL;
     }
 
     /** Whether {@code -@dangerous} denies it. */
     public boolean isDangerous() {
-        return dangerous || (domain == Domain.ADMIN && permission == Permission.ADMIN);
+        return dangerous || (domain == PermissionDomain.ADMIN && permission == Permission.ADMIN);
     }
 
     /** Whether its arguments can be secrets. */
@@ -359,7 +359,7 @@ public final class CommandSpec {
 
     /** Whether it can change data and return it. */
     public boolean returnsData() {
-        return ReturningWrites.contains(this);
+        return DataReturningWrites.contains(this);
     }
 
     /** Whether it changes what is stored. */
@@ -373,7 +373,7 @@ public final class CommandSpec {
      */
     public boolean needsData() {
         return flags.isEmpty()
-                ? domain != Domain.PUBSUB && domain != Domain.ADMIN
+                ? domain != PermissionDomain.PUBSUB && domain != PermissionDomain.ADMIN
                 : !has(CommandFlag.LOADING) && !has(CommandFlag.STALE);
     }
 
@@ -401,15 +401,15 @@ public final class CommandSpec {
     }
 
     /** The fields of its JSON payload beside {@link #names}. */
-    public Shape takes() {
+    public FieldSchema takes() {
         return takes;
     }
 
     /** All arguments but those that stand in a path, where {@code {partition}} is the argument {@code partition_id} too. */
-    public Shape arguments(String path) {
+    public FieldSchema arguments(String path) {
         List<String> all = new ArrayList<>();
         names.forEach(name -> all.add(name.argument()));
-        return Shape.ofStrings(all).and(takes).without(each -> {
+        return FieldSchema.ofStrings(all).and(takes).without(each -> {
             String field = each.name();
             String variable = field.endsWith("_id") ? field.substring(0, field.length() - 3) : field;
             return path.contains("{" + field + "}") || path.contains("{" + variable + "}");
@@ -417,7 +417,7 @@ public final class CommandSpec {
     }
 
     /** The fields of its JSON result; none when that is no object. */
-    public Shape answers() {
+    public FieldSchema answers() {
         return answers;
     }
 
@@ -426,7 +426,7 @@ public final class CommandSpec {
         return waits;
     }
 
-    public Retry retry() {
+    public RetrySafety retry() {
         return retry;
     }
 
@@ -442,7 +442,7 @@ public final class CommandSpec {
 
     /** The argument in the Redis protocol whose name metrics are kept by, a queue or a room; 0 when it has no fixed place. */
     public int namedAt() {
-        return family == Family.QUEUE || family == Family.STREAM ? keys.first() : 0;
+        return family == CommandFamily.QUEUE || family == CommandFamily.STREAM ? keys.first() : 0;
     }
 
     /** Whether that many arguments in the Redis protocol, the name included, are right. */

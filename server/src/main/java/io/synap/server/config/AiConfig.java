@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The section {@code logs.ai}. */
-@Section("Providers of AI models, which explain logs; see docs/ai.md.")
+@ConfigSection("Providers of AI models, which explain logs; see docs/ai.md.")
 public record AiConfig(
         @Setting(value = "{}", about = "Providers that projects may choose, by name; {} declares none.")
         Map<String, AiProvider> providers,
@@ -89,15 +89,15 @@ public record AiConfig(
                 cacheBytesMax);
     }
 
-    List<Conflict> conflicts() {
-        List<Conflict> all = new ArrayList<>();
+    List<SettingConflict> conflicts() {
+        List<SettingConflict> all = new ArrayList<>();
         providers.forEach((name, declared) -> declared.problem()
-                .ifPresent(problem -> all.add(new Conflict(List.of("logs.ai.providers"), name + ": " + problem))));
+                .ifPresent(problem -> all.add(new SettingConflict(List.of("logs.ai.providers"), name + ": " + problem))));
         Optional<String> wrong = all.isEmpty() && !defaultProviders.isEmpty()
                 ? AiSettings.problem(defaultProviders, settings(Map.of()).providers())
                 : Optional.empty();
         wrong.ifPresent(
-                problem -> all.add(new Conflict(List.of("logs.ai.default_providers", "logs.ai.providers"), problem)));
+                problem -> all.add(new SettingConflict(List.of("logs.ai.default_providers", "logs.ai.providers"), problem)));
         return all;
     }
 }

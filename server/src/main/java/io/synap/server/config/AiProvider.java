@@ -84,6 +84,6 @@ public record AiProvider(Map<String, String> fields) {
     public String toString() {
         Map<String, String> shown = new LinkedHashMap<>(fields);
         shown.replace("key", "[redacted]");
-        return MapType.LABELS.write(shown);
+        return MapSettingType.LABELS.write(shown);
     }
 }

@@ -3,7 +3,7 @@ package io.synap.server.config;
 import java.util.Optional;
 
 /** The section {@code auth}: who may use the server. */
-@Section("Users, API keys and tokens.")
+@ConfigSection("Users, API keys and tokens.")
 public record AuthConfig(
         @Setting(value = "true", about = "Ask clients who they are, as soon as there is an account.")
         boolean enabled,

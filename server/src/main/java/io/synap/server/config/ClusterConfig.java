@@ -3,7 +3,7 @@ package io.synap.server.config;
 import java.util.List;
 
 /** The section {@code cluster}: servers that agree on every write. */
-@Section("Servers that agree on every write, so that one of them can fail.")
+@ConfigSection("Servers that agree on every write, so that one of them can fail.")
 public record ClusterConfig(
         @Setting(value = "false", about = "Be a member of a cluster.")
         boolean enabled,

@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code completion}: the rooms with the results of long operations. */
-@Section("The rooms request_ID and user_ID, to which the completion of long operations is published.")
+@ConfigSection("The rooms request_ID and user_ID, to which the completion of long operations is published.")
 public record CompletionConfig(
         @Setting(value = "1000", range = "1..1000000", about = "Maximum number of events in one of these rooms.")
         int eventsMax,

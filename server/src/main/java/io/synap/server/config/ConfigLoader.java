@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.protocol.text.NearestWords;
+import io.synap.protocol.text.SpellingSuggester;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,7 +17,7 @@ import org.yaml.snakeyaml.nodes.Node;
  * thread; used once.
  */
 final class ConfigLoader {
-    private final Catalogue catalogue;
+    private final SettingCatalogue catalogue;
     private final Map<String, Object> values = new HashMap<>();
     /** The position of each value, for conflicts. */
     private final Map<String, String> places = new HashMap<>();
@@ -26,12 +26,12 @@ final class ConfigLoader {
 
     private final List<String> problems = new ArrayList<>();
 
-    ConfigLoader(Catalogue catalogue) {
+    ConfigLoader(SettingCatalogue catalogue) {
         this.catalogue = catalogue;
     }
 
     void readFile(Path file) {
-        new YamlSource(file, catalogue, this).read();
+        new YamlConfigReader(file, catalogue, this).read();
     }
 
     void readEnvironment(Map<String, String> environment) {
@@ -40,14 +40,14 @@ final class ConfigLoader {
             known.put(setting.environmentName(), setting);
         }
         new TreeMap<>(environment).forEach((name, value) -> {
-            if (EnvironmentNames.concernsSettings(name, value)) {
+            if (ReservedEnvironmentVariables.concernsSettings(name, value)) {
                 String place = "environment variable " + name;
                 SettingDefinition setting = known.get(name);
                 if (setting == null) {
                     unknown(
                             place,
                             name,
-                            NearestWords.to(name, known.keySet()).stream().findFirst());
+                            SpellingSuggester.to(name, known.keySet()).stream().findFirst());
                 } else {
                     accept(place, setting, setting.type().read(value), value);
                 }
@@ -94,7 +94,7 @@ final class ConfigLoader {
 
     SynapConfig finish() {
         SynapConfig config = catalogue.build(values, SynapConfig.class);
-        for (Conflict conflict : Conflict.of(config)) {
+        for (SettingConflict conflict : SettingConflict.of(config)) {
             if (conflict.paths().stream().noneMatch(misread::contains)) {
                 problem(placeOf(conflict), conflict.paths().getFirst() + ": " + conflict.message());
             }
@@ -108,14 +108,14 @@ final class ConfigLoader {
     private void accept(String place, SettingDefinition setting, Optional<Object> value, String text) {
         if (value.isEmpty()) {
             misread.add(setting.path());
-            problem(place, setting.complaint(text));
+            problem(place, setting.errorMessage(text));
         } else {
             values.put(setting.path(), value.get());
             places.put(setting.path(), place);
         }
     }
 
-    private String placeOf(Conflict conflict) {
+    private String placeOf(SettingConflict conflict) {
         for (String path : conflict.paths()) {
             String place = places.get(path);
             if (place != null) {

@@ -59,9 +59,9 @@ final class ConfigReference {
         `./synap config check FILE` checks a file, and the certificates and secrets that it names, without a server.
         """;
 
-    private final Catalogue catalogue;
+    private final SettingCatalogue catalogue;
 
-    ConfigReference(Catalogue catalogue) {
+    ConfigReference(SettingCatalogue catalogue) {
         this.catalogue = catalogue;
     }
 
@@ -95,7 +95,7 @@ final class ConfigReference {
     }
 
     private static String comment(SettingDefinition setting) {
-        return setting.type() instanceof ValueType.Choice choice
+        return setting.type() instanceof SettingType.Choice choice
                 ? setting.about() + " [" + choice.allowed() + "]"
                 : setting.about();
     }
@@ -129,10 +129,10 @@ final class ConfigReference {
     }
 
     private static Map<String, String> redisNames() {
-        return RedisParameter.all().values().stream()
-                .filter(RedisParameter.Live.class::isInstance)
-                .map(RedisParameter.Live.class::cast)
-                .collect(Collectors.toMap(RedisParameter.Live::path, RedisParameter.Live::name));
+        return RedisConfigParameter.all().values().stream()
+                .filter(RedisConfigParameter.Live.class::isInstance)
+                .map(RedisConfigParameter.Live.class::cast)
+                .collect(Collectors.toMap(RedisConfigParameter.Live::path, RedisConfigParameter.Live::name));
     }
 
     private static boolean isIn(String section, SettingDefinition setting) {

@@ -34,7 +34,7 @@ public record ConfigSource(@Nullable Path file, Map<String, String> environment,
     }
 
     private static @Nullable Path standardFile(Path workingFolder, Map<String, String> environment) {
-        String named = environment.get(EnvironmentNames.CONFIG_FILE);
+        String named = environment.get(ReservedEnvironmentVariables.CONFIG_FILE);
         if (named != null) {
             return FilePaths.of(named);
         }
@@ -44,7 +44,7 @@ public record ConfigSource(@Nullable Path file, Map<String, String> environment,
 
     /** @throws ConfigException with every unknown name, invalid value and conflict */
     public LoadedConfig load() {
-        ConfigLoader loader = new ConfigLoader(Catalogue.OF_SYNAP);
+        ConfigLoader loader = new ConfigLoader(SettingCatalogue.OF_SYNAP);
         if (file != null) {
             loader.readFile(file);
         }
@@ -55,6 +55,6 @@ public record ConfigSource(@Nullable Path file, Map<String, String> environment,
 
     /** Whether it gives the same settings only once. */
     boolean isStandardInput() {
-        return file != null && YamlSource.isStandardInput(file);
+        return file != null && YamlConfigReader.isStandardInput(file);
     }
 }

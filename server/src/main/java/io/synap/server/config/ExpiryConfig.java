@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code expiry}: how expired keys are removed. */
-@Section("Expiry. Expired keys are invisible at once; this process frees their memory, and ends leases,"
+@ConfigSection("Expiry. Expired keys are invisible at once; this process frees their memory, and ends leases,"
         + " delays and retention.")
 public record ExpiryConfig(
         @Setting(

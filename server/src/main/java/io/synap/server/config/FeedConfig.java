@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code feed}: the change feed and watched keys. */
-@Section("The change feed and the watching of keys, which read the operation log.")
+@ConfigSection("The change feed and the watching of keys, which read the operation log.")
 public record FeedConfig(
         @Setting(
                 value = "10000",

@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The section {@code http}: HTTP and WebSocket. */
-@Section("HTTP and WebSocket.")
+@ConfigSection("HTTP and WebSocket.")
 public record HttpConfig(
         @Setting(value = "true", about = "Serve HTTP and WebSocket.")
         boolean enabled,
@@ -94,6 +94,6 @@ public record HttpConfig(
 
     /** Whether other machines can reach the port. */
     public boolean isExposed() {
-        return !Conflict.LOOPBACK.matcher(host).matches();
+        return !SettingConflict.LOOPBACK.matcher(host).matches();
     }
 }

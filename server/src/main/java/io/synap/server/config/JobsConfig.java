@@ -4,7 +4,7 @@ import io.synap.analysis.store.JobSettings;
 import java.util.List;
 
 /** The section {@code jobs}. */
-@Section("Jobs and their schedules.")
+@ConfigSection("Jobs and their schedules.")
 public record JobsConfig(
         @Setting(
                 value = "[]",

@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code limits}: limits of requests and stored objects. */
-@Section("Limits of requests and of stored objects. A request above a limit is refused with an error"
+@ConfigSection("Limits of requests and of stored objects. A request above a limit is refused with an error"
         + " that names it.")
 public record LimitsConfig(
         @Setting(value = "32mb", range = "1kb..64mb", about = "Maximum size of a value.")

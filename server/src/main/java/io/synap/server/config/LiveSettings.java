@@ -95,8 +95,8 @@ public final class LiveSettings {
     /** All settings, in the order of {@code config.yml}. */
     public List<Shown> shown() {
         LoadedConfig now = current;
-        Map<String, Object> values = Catalogue.OF_SYNAP.valuesOf(now.config());
-        return Catalogue.OF_SYNAP.settings().stream()
+        Map<String, Object> values = SettingCatalogue.OF_SYNAP.valuesOf(now.config());
+        return SettingCatalogue.OF_SYNAP.settings().stream()
                 .map(setting -> new Shown(
                         setting.path(),
                         setting.type().write(Objects.requireNonNull(values.get(setting.path()))),
@@ -144,7 +144,7 @@ public final class LiveSettings {
     }
 
     private boolean isReplicated(String path) {
-        SettingDefinition setting = Catalogue.OF_SYNAP.find(path);
+        SettingDefinition setting = SettingCatalogue.OF_SYNAP.find(path);
         return setting != null && setting.replicated() && config().cluster().enabled();
     }
 
@@ -228,24 +228,24 @@ public final class LiveSettings {
     }
 
     private synchronized Map<String, String> editedClusterValues(SynapConfig read) {
-        Map<String, Object> before = Catalogue.OF_SYNAP.valuesOf(local.config());
+        Map<String, Object> before = SettingCatalogue.OF_SYNAP.valuesOf(local.config());
         Map<String, String> edited = new HashMap<>();
-        Catalogue.OF_SYNAP.valuesOf(read).forEach((path, value) -> {
+        SettingCatalogue.OF_SYNAP.valuesOf(read).forEach((path, value) -> {
             if (texts(committed).containsKey(path) && !value.equals(before.get(path))) {
-                edited.put(path, Catalogue.OF_SYNAP.required(path).type().write(value));
+                edited.put(path, SettingCatalogue.OF_SYNAP.required(path).type().write(value));
             }
         });
         return edited;
     }
 
     private synchronized List<Reloaded> replaceWith(LoadedConfig read, SynapConfig before) {
-        Map<String, Object> old = Catalogue.OF_SYNAP.valuesOf(before);
-        Map<String, Object> now = Catalogue.OF_SYNAP.valuesOf(config());
+        Map<String, Object> old = SettingCatalogue.OF_SYNAP.valuesOf(before);
+        Map<String, Object> now = SettingCatalogue.OF_SYNAP.valuesOf(config());
         List<Reloaded> report = new ArrayList<>();
         Map<String, Object> applied = new HashMap<>();
         Map<String, String> places = new HashMap<>();
-        Catalogue.OF_SYNAP.valuesOf(read.config()).forEach((path, value) -> {
-            SettingDefinition setting = Catalogue.OF_SYNAP.required(path);
+        SettingCatalogue.OF_SYNAP.valuesOf(read.config()).forEach((path, value) -> {
+            SettingDefinition setting = SettingCatalogue.OF_SYNAP.required(path);
             boolean same = value.equals(old.get(path));
             boolean overridden = texts(committed).containsKey(path) && !value.equals(now.get(path));
             if (!same && !overridden) {
@@ -265,9 +265,9 @@ public final class LiveSettings {
 
     /** This server's own settings with other values for some of them, for a server that starts again. */
     public synchronized LoadedConfig with(Map<String, ?> values) {
-        Map<String, Object> all = new HashMap<>(Catalogue.OF_SYNAP.valuesOf(local.config()));
+        Map<String, Object> all = new HashMap<>(SettingCatalogue.OF_SYNAP.valuesOf(local.config()));
         all.putAll(values);
-        return new LoadedConfig(Catalogue.OF_SYNAP.build(all, SynapConfig.class), local.places(), source, pending);
+        return new LoadedConfig(SettingCatalogue.OF_SYNAP.build(all, SynapConfig.class), local.places(), source, pending);
     }
 
     private static LoadedConfig changed(LoadedConfig base, Map<String, String> changes, String place) {
@@ -278,7 +278,7 @@ public final class LiveSettings {
         Map<String, Object> values = new HashMap<>();
         Map<String, String> places = new HashMap<>();
         changes.forEach((path, text) -> {
-            SettingDefinition setting = Catalogue.OF_SYNAP.find(path);
+            SettingDefinition setting = SettingCatalogue.OF_SYNAP.find(path);
             if (setting == null) {
                 problems.add(path + ": unknown setting");
             } else if (!setting.live()) {
@@ -287,7 +287,7 @@ public final class LiveSettings {
                 places.put(path, place);
                 setting.type()
                         .read(text)
-                        .ifPresentOrElse(value -> values.put(path, value), () -> problems.add(setting.complaint(text)));
+                        .ifPresentOrElse(value -> values.put(path, value), () -> problems.add(setting.errorMessage(text)));
             }
         });
         return merged(base, values, places, problems);
@@ -295,10 +295,10 @@ public final class LiveSettings {
 
     private static LoadedConfig merged(
             LoadedConfig base, Map<String, Object> values, Map<String, String> places, List<String> problems) {
-        Map<String, Object> all = new HashMap<>(Catalogue.OF_SYNAP.valuesOf(base.config()));
+        Map<String, Object> all = new HashMap<>(SettingCatalogue.OF_SYNAP.valuesOf(base.config()));
         all.putAll(values);
-        SynapConfig changed = Catalogue.OF_SYNAP.build(all, SynapConfig.class);
-        for (Conflict conflict : Conflict.of(changed)) {
+        SynapConfig changed = SettingCatalogue.OF_SYNAP.build(all, SynapConfig.class);
+        for (SettingConflict conflict : SettingConflict.of(changed)) {
             problems.add(conflict.paths().getFirst() + ": " + conflict.message());
         }
         if (!problems.isEmpty()) {

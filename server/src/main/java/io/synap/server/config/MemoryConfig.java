@@ -4,7 +4,7 @@ import io.synap.engine.kv.EvictionPolicy;
 import java.util.OptionalLong;
 
 /** The section {@code memory}. */
-@Section("Memory for stored data.")
+@ConfigSection("Memory for stored data.")
 public record MemoryConfig(
         @Setting(
                 value = "auto",

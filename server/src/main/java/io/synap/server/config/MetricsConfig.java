@@ -3,7 +3,7 @@ package io.synap.server.config;
 import java.util.Map;
 
 /** The section {@code metrics}. */
-@Section("Metrics at /metrics, in the format of Prometheus.")
+@ConfigSection("Metrics at /metrics, in the format of Prometheus.")
 public record MetricsConfig(
         @Setting(value = "true", about = "Serve metrics.") boolean enabled,
 

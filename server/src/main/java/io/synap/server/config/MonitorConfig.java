@@ -1,12 +1,12 @@
 package io.synap.server.config;
 
-import io.synap.analysis.store.MonitorSettings;
+import io.synap.analysis.store.ApiMonitorSettings;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
 /** The section {@code monitor}: records of HTTP requests. */
-@Section("API monitoring: records of the HTTP requests of services and of this server.")
+@ConfigSection("API monitoring: records of the HTTP requests of services and of this server.")
 public record MonitorConfig(
         @Setting(
                 value = "[]",
@@ -40,8 +40,8 @@ public record MonitorConfig(
 
         WindowsConfig windows) {
 
-    public MonitorSettings settings() {
-        return new MonitorSettings(
+    public ApiMonitorSettings settings() {
+        return new ApiMonitorSettings(
                 paths,
                 project,
                 retentionBytes,

@@ -3,7 +3,7 @@ package io.synap.server.config;
 import java.util.Optional;
 
 /** The section {@code performance}. */
-@Section("The performance monitor; it runs if metrics.enabled is true.")
+@ConfigSection("The performance monitor; it runs if metrics.enabled is true.")
 public record PerformanceConfig(
         @Setting(
                 value = "60",

@@ -4,7 +4,7 @@ import io.synap.replication.log.FsyncPolicy;
 import java.nio.file.Path;
 
 /** The section {@code persistence}: the operation log and the snapshots. */
-@Section("The operation log and the snapshots.")
+@ConfigSection("The operation log and the snapshots.")
 public record PersistenceConfig(
         @Setting(value = "true", about = "Store data on disk; with false it is lost when the server stops.")
         boolean enabled,

@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code presence}: members of rooms. */
-@Section("Presence of members in rooms. It is kept in memory only.")
+@ConfigSection("Presence of members in rooms. It is kept in memory only.")
 public record PresenceConfig(
         @Setting(
                 value = "5000",

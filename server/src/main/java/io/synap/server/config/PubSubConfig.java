@@ -1,9 +1,9 @@
 package io.synap.server.config;
 
-import io.synap.server.notify.EventClasses;
+import io.synap.server.notify.KeyspaceEventFlags;
 
 /** The section {@code pubsub}: publish and subscribe. */
-@Section("Publish and subscribe.")
+@ConfigSection("Publish and subscribe.")
 public record PubSubConfig(
         @Setting(
                 value = "250000",
@@ -57,10 +57,10 @@ public record PubSubConfig(
     }
 
     /** The parsed value of {@code notify_keyspace_events}. */
-    public EventClasses notices() {
+    public KeyspaceEventFlags notices() {
         return notifyKeyspaceEvents.equals(OFF)
-                ? EventClasses.OFF
-                : EventClasses.parse(notifyKeyspaceEvents).orElseThrow();
+                ? KeyspaceEventFlags.OFF
+                : KeyspaceEventFlags.parse(notifyKeyspaceEvents).orElseThrow();
     }
 
     static final String OFF = "off";

@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code rate_limit}: how many requests a client may send. */
-@Section(
+@ConfigSection(
         "Limits on the requests of each client: those with the same API key or user, else those from the same address.")
 public record RateLimitConfig(
         @Setting(value = "false", about = "Refuse requests above the limits.")

@@ -2,9 +2,9 @@ package io.synap.server.config;
 
 import io.synap.analysis.source.AllowedHosts;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.security.Grant;
+import io.synap.server.security.PermissionGrant;
 import io.synap.server.security.Namespace;
-import io.synap.server.security.Namespaces;
+import io.synap.server.security.NamespaceResolver;
 import io.synap.server.security.Permission;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The section {@code realtime}: namespaces and hooks. */
-@Section("Namespaces of rooms and channels, and calls to the backend of an application; see docs/realtime.md.")
+@ConfigSection("Namespaces of rooms and channels, and calls to the backend of an application; see docs/realtime.md.")
 public record RealtimeConfig(
         @Setting(value = "{}", about = "Defaults and rules of rooms and channels, by the prefix of their names.")
         Map<String, Map<String, String>> namespaces,
@@ -71,16 +71,16 @@ public record RealtimeConfig(
         long answerBytesMax) {
 
     /** For a configuration without conflicts. */
-    public Namespaces readNamespaces() {
-        return new Namespaces(namespaces.entrySet().stream()
-                .map(each -> new NamespaceFields(each.getValue()).read(each.getKey()))
+    public NamespaceResolver readNamespaces() {
+        return new NamespaceResolver(namespaces.entrySet().stream()
+                .map(each -> new NamespaceConfigParser(each.getValue()).read(each.getKey()))
                 .toList());
     }
 
     /** For a configuration without conflicts. */
-    public List<Grant> readGrants() {
+    public List<PermissionGrant> readGrants() {
         return grants.entrySet().stream()
-                .map(each -> Grant.of(each.getKey(), List.of(each.getValue().split(" *, *", -1))))
+                .map(each -> PermissionGrant.of(each.getKey(), List.of(each.getValue().split(" *, *", -1))))
                 .toList();
     }
 
@@ -103,12 +103,12 @@ public record RealtimeConfig(
         }
     }
 
-    List<Conflict> conflicts(AuthConfig auth) {
-        List<Conflict> all = new ArrayList<>();
+    List<SettingConflict> conflicts(AuthConfig auth) {
+        List<SettingConflict> all = new ArrayList<>();
         List<Namespace> read = new ArrayList<>();
         namespaces.forEach((prefix, fields) -> {
             try {
-                read.add(new NamespaceFields(fields).read(prefix));
+                read.add(new NamespaceConfigParser(fields).read(prefix));
             } catch (IllegalArgumentException wrong) {
                 all.add(conflict(prefix + ": " + wrong.getMessage(), "realtime.namespaces"));
             }
@@ -129,7 +129,7 @@ public record RealtimeConfig(
         return all;
     }
 
-    private static Conflict conflict(String message, String... paths) {
-        return new Conflict(List.of(paths), message);
+    private static SettingConflict conflict(String message, String... paths) {
+        return new SettingConflict(List.of(paths), message);
     }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RedisConfig {
     private final LiveSettings live;
-    private final SequencedMap<String, RedisParameter> parameters = RedisParameter.all();
+    private final SequencedMap<String, RedisConfigParameter> parameters = RedisConfigParameter.all();
 
     public RedisConfig(LiveSettings live) {
         this.live = live;
@@ -72,7 +72,7 @@ public final class RedisConfig {
         for (int i = 0; i < pairs.size(); i += 2) {
             String name = pairs.get(i).toLowerCase(Locale.ROOT);
             String value = pairs.get(i + 1);
-            RedisParameter parameter = parameters.get(name);
+            RedisConfigParameter parameter = parameters.get(name);
             if (parameter == null) {
                 return Optional.of(
                         "ERR Unknown option or number of arguments for CONFIG SET - '%s'".formatted(pairs.get(i)));
@@ -90,12 +90,12 @@ public final class RedisConfig {
         }
     }
 
-    private @Nullable String plan(RedisParameter parameter, String value, Map<String, String> changes) {
+    private @Nullable String plan(RedisConfigParameter parameter, String value, Map<String, String> changes) {
         boolean same = value.equals(parameter.value(live.config()));
         return switch (parameter) {
-            case RedisParameter.Ignored _ -> null;
-            case RedisParameter.Fixed _ -> same ? null : "can't set immutable config";
-            case RedisParameter.Live changeable -> {
+            case RedisConfigParameter.Ignored _ -> null;
+            case RedisConfigParameter.Fixed _ -> same ? null : "can't set immutable config";
+            case RedisConfigParameter.Live changeable -> {
                 Optional<String> translated = changeable.translated(value);
                 translated.ifPresent(text -> changes.put(changeable.path(), text));
                 yield same || translated.isPresent() ? null : changeable.complaint();

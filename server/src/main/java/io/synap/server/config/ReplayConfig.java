@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** The section {@code replay}: snapshots of requests, and their replay. */
-@Section("Snapshots of requests, and their replay; see docs/api-replay.md.")
+@ConfigSection("Snapshots of requests, and their replay; see docs/api-replay.md.")
 public record ReplayConfig(
         @Setting(
                 value = "[]",

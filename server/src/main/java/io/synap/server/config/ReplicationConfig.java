@@ -3,7 +3,7 @@ package io.synap.server.config;
 import java.util.Optional;
 
 /** The section {@code replication}: copies of the data on other servers. */
-@Section("Copies of the data on other servers, which are replicas of this one, or of which this one is a replica.")
+@ConfigSection("Copies of the data on other servers, which are replicas of this one, or of which this one is a replica.")
 public record ReplicationConfig(
         @Setting(value = "true", about = "Let replicas connect.")
         boolean enabled,
@@ -48,7 +48,7 @@ public record ReplicationConfig(
         long logBytesMax) {
     /** Whether only programs on the same machine can reach the port for replicas. */
     public boolean isLoopback() {
-        return Conflict.isLoopback(host);
+        return SettingConflict.isLoopback(host);
     }
 
     /** The environment variable with the secret itself, which is no setting: settings can be read. */

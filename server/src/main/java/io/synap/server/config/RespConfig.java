@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code resp}: the Redis protocol. */
-@Section("The Redis protocol.")
+@ConfigSection("The Redis protocol.")
 public record RespConfig(
         @Setting(value = "true", about = "Serve the Redis protocol.")
         boolean enabled,

@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code scripts}. */
-@Section("Lua scripts and functions.")
+@ConfigSection("Lua scripts and functions.")
 public record ScriptsConfig(
         @Setting(
                 value = "30000",

@@ -4,7 +4,7 @@ import io.netty.util.internal.PlatformDependent;
 import java.util.OptionalInt;
 
 /** The section {@code server}. */
-@Section("The process.")
+@ConfigSection("The process.")
 public record ServerConfig(
         @Setting(
                 value = "auto",

@@ -1,14 +1,14 @@
 package io.synap.server.config;
 
-import io.synap.protocol.text.NearestWords;
+import io.synap.protocol.text.SpellingSuggester;
 import java.util.Locale;
 
 /** A setting, as declared by a record component. */
 record SettingDefinition(
-        String path, ValueType type, Object byDefault, boolean live, boolean replicated, String about) {
+        String path, SettingType type, Object byDefault, boolean live, boolean replicated, String about) {
     /** The environment variable of the setting: {@code http.port} is {@code SYNAP_HTTP_PORT}. */
     String environmentName() {
-        return EnvironmentNames.PREFIX + path.replace('.', '_').toUpperCase(Locale.ROOT);
+        return ReservedEnvironmentVariables.PREFIX + path.replace('.', '_').toUpperCase(Locale.ROOT);
     }
 
     String name() {
@@ -20,8 +20,8 @@ record SettingDefinition(
     }
 
     /** The error for a text that is not allowed, with the allowed values. */
-    String complaint(String text) {
-        String hint = NearestWords.to(text, type.words()).stream()
+    String errorMessage(String text) {
+        String hint = SpellingSuggester.to(text, type.words()).stream()
                 .findFirst()
                 .map(word -> "; did you mean '" + word + "'?")
                 .orElse("");

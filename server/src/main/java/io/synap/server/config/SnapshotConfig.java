@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code persistence.snapshot}. */
-@Section("Snapshots, after which the server can delete older parts of the log.")
+@ConfigSection("Snapshots, after which the server can delete older parts of the log.")
 public record SnapshotConfig(
         @Setting(value = "512mb", range = "1mb..1tb", about = "Growth of the log after which a snapshot is taken.")
         long logBytes,

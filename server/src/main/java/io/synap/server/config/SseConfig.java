@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code sse}: server-sent events. */
-@Section("Server-sent events.")
+@ConfigSection("Server-sent events.")
 public record SseConfig(
         @Setting(
                 value = "1mb",

@@ -40,7 +40,7 @@ public record SynapConfig(
 
     /** Every setting at its default. */
     public static SynapConfig defaults() {
-        return Catalogue.OF_SYNAP.build(Map.of(), SynapConfig.class);
+        return SettingCatalogue.OF_SYNAP.build(Map.of(), SynapConfig.class);
     }
 
     /**
@@ -71,9 +71,9 @@ public record SynapConfig(
     /** Whether only programs on the same machine can reach the server. A proxy lets others reach a loopback address too. */
     public boolean isLoopbackOnly() {
         return (!http.enabled()
-                        || (Conflict.isLoopback(http.host())
+                        || (SettingConflict.isLoopback(http.host())
                                 && http.trustedProxies().isEmpty()))
-                && (!resp.enabled() || Conflict.isLoopback(resp.host()));
+                && (!resp.enabled() || SettingConflict.isLoopback(resp.host()));
     }
 
     static SynapConfig load(

@@ -1,11 +1,11 @@
 package io.synap.server.config;
 
-import io.synap.replication.consensus.Group;
+import io.synap.replication.consensus.RaftGroupClient;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** The section {@code tls}: encrypted connections. */
-@Section("TLS, with certificates from PEM files. The server reads changed files without a restart.")
+@ConfigSection("TLS, with certificates from PEM files. The server reads changed files without a restart.")
 public record TlsConfig(
         @Setting(value = "false", about = "Use TLS on the port of HTTP and WebSockets.")
         boolean http,
@@ -40,7 +40,7 @@ public record TlsConfig(
     }
 
     /** The certificates for the connections between members; null for none. */
-    public Group.@Nullable Tls ofMembers() {
-        return replication ? new Group.Tls(key.toFile(), certificate.toFile(), primaryCa.toFile()) : null;
+    public RaftGroupClient.@Nullable Tls ofMembers() {
+        return replication ? new RaftGroupClient.Tls(key.toFile(), certificate.toFile(), primaryCa.toFile()) : null;
     }
 }

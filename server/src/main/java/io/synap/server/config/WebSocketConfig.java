@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code websocket}: WebSockets, which are served on the port of HTTP. */
-@Section("WebSockets, on the port of HTTP.")
+@ConfigSection("WebSockets, on the port of HTTP.")
 public record WebSocketConfig(
         @Setting(value = "true", about = "Compress messages for clients that support it (permessage-deflate).")
         boolean compression,

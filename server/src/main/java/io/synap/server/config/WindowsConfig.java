@@ -1,10 +1,10 @@
 package io.synap.server.config;
 
-import io.synap.analysis.store.WindowSettings;
+import io.synap.analysis.store.RollupSettings;
 import java.time.Duration;
 
 /** The section {@code monitor.windows}. */
-@Section("The windows into which the records are folded; see docs/api-metrics.md.")
+@ConfigSection("The windows into which the records are folded; see docs/api-metrics.md.")
 public record WindowsConfig(
         @Setting(value = "10", range = "1..30", about = "Minutes after its start for which a request still counts.")
         int graceMinutes,
@@ -33,12 +33,12 @@ public record WindowsConfig(
         @Setting(value = "32mb", range = "1mb..64gb", about = "Windows of a day that a project keeps.")
         long dayBytes) {
 
-    WindowSettings settings() {
-        return new WindowSettings(
+    RollupSettings settings() {
+        return new RollupSettings(
                 Duration.ofMinutes(graceMinutes),
                 endpointsMax,
-                new WindowSettings.Kept(Duration.ofDays(minuteDays), minuteBytes),
-                new WindowSettings.Kept(Duration.ofDays(hourDays), hourBytes),
-                new WindowSettings.Kept(Duration.ofDays(dayDays), dayBytes));
+                new RollupSettings.WindowRetention(Duration.ofDays(minuteDays), minuteBytes),
+                new RollupSettings.WindowRetention(Duration.ofDays(hourDays), hourBytes),
+                new RollupSettings.WindowRetention(Duration.ofDays(dayDays), dayBytes));
     }
 }

@@ -29,7 +29,7 @@ final class CallerRunsExecutor extends AbstractScheduledEventExecutor {
 
     private final AtomicReference<@Nullable Thread> owner = new AtomicReference<>();
     private final ScheduledExecutorService helper;
-    private final Runnable visit;
+    private final Runnable helperTask;
     private final AtomicBoolean helperCalled = new AtomicBoolean();
 
     /** Guarded by itself. */
@@ -44,11 +44,11 @@ final class CallerRunsExecutor extends AbstractScheduledEventExecutor {
 
     /**
      * @param helper runs tasks while no thread is inside, and scheduled tasks
-     * @param visit what the helper does: enter, run tasks, exit
+     * @param helperTask what the helper does: enter, run tasks, exit
      */
-    CallerRunsExecutor(ScheduledExecutorService helper, Runnable visit) {
+    CallerRunsExecutor(ScheduledExecutorService helper, Runnable helperTask) {
         this.helper = helper;
-        this.visit = visit;
+        this.helperTask = helperTask;
     }
 
     /**
@@ -127,7 +127,7 @@ final class CallerRunsExecutor extends AbstractScheduledEventExecutor {
             try {
                 helper.execute(() -> {
                     helperCalled.set(false);
-                    visit.run();
+                    helperTask.run();
                 });
             } catch (RejectedExecutionException over) {
                 LOG.debug("the helper has ended");

@@ -8,24 +8,24 @@ import io.synap.client.wire.Frames;
 import io.synap.client.wire.WireEvent;
 import io.synap.client.wire.WireValue;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.call.CommandLoop;
-import io.synap.server.call.ConnectionCall;
-import io.synap.server.call.Durability;
-import io.synap.server.call.Envelope;
-import io.synap.server.call.LiveSession;
-import io.synap.server.completion.Requester;
-import io.synap.server.security.ConnectedClient;
-import io.synap.server.security.Identity;
-import io.synap.server.value.Fields;
-import io.synap.server.value.LargeBody;
+import io.synap.server.call.CommandExecutor;
+import io.synap.server.call.ConnectionCommandCall;
+import io.synap.server.call.DurabilityRequirement;
+import io.synap.server.call.CommandEnvelope;
+import io.synap.server.call.SubscriberSession;
+import io.synap.server.completion.OperationRequester;
+import io.synap.server.security.ConnectionAuthState;
+import io.synap.server.security.ClientIdentity;
+import io.synap.server.value.JsonObjectReader;
+import io.synap.server.value.LargeValueBody;
 import io.synap.server.value.LargeProtoWriter;
-import io.synap.server.value.ProtoOutput;
+import io.synap.server.value.ProtoResultEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** One call of an embedded client. Confined to its loop, except where noted. */
-class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
+class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     /** Thrown by a command about subscriptions that runs on another loop than its client's subscriptions. */
     private static final class WrongLoop extends RuntimeException {
         WrongLoop() {
@@ -39,12 +39,12 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
 
     private final EmbeddedTransport transport;
     private final Call<?> call;
-    private final Fields payload;
-    private final Durability durability;
+    private final JsonObjectReader payload;
+    private final DurabilityRequirement durability;
     private final AtomicBoolean counted = new AtomicBoolean();
 
-    private @Nullable EmbeddedLoop loop;
-    private @Nullable ProtoOutput out;
+    private @Nullable EmbeddedEventLoop loop;
+    private @Nullable ProtoResultEncoder out;
     private @Nullable LargeProtoWriter parts;
     private @Nullable SynapClientException failure;
     private boolean onHelper;
@@ -52,17 +52,17 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
     private boolean executed;
     private boolean over;
 
-    EmbeddedCall(EmbeddedTransport transport, Call<?> call, Fields payload) {
+    EmbeddedCall(EmbeddedTransport transport, Call<?> call, JsonObjectReader payload) {
         this.transport = transport;
         this.call = call;
         this.payload = payload;
         this.durability = durability(call.durability());
     }
 
-    private static Durability durability(io.synap.client.transport.Durability wanted) {
+    private static DurabilityRequirement durability(io.synap.client.transport.Durability wanted) {
         return wanted.encoded().length == 0
-                ? Durability.DEFAULT
-                : new Durability(
+                ? DurabilityRequirement.DEFAULT
+                : new DurabilityRequirement(
                         wanted.isDisk(), wanted.replicas(), wanted.timeout().toMillis());
     }
 
@@ -75,12 +75,12 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
     }
 
     /** Sets the loop that executes the call. */
-    void executeOn(EmbeddedLoop executing) {
+    void executeOn(EmbeddedEventLoop executing) {
         loop = executing;
     }
 
-    EmbeddedLoop loop() {
-        EmbeddedLoop own = loop;
+    EmbeddedEventLoop loop() {
+        EmbeddedEventLoop own = loop;
         if (own == null) {
             throw new IllegalStateException("it is not being executed");
         }
@@ -108,12 +108,12 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
     // Execution.
 
     @Override
-    public final Identity identity() {
+    public final ClientIdentity identity() {
         return transport.identity;
     }
 
     @Override
-    public final ConnectedClient who() {
+    public final ConnectionAuthState who() {
         return EmbeddedConnection.CLIENT;
     }
 
@@ -135,8 +135,8 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
     }
 
     @Override
-    public ProtoOutput out() {
-        ProtoOutput own = out;
+    public ProtoResultEncoder out() {
+        ProtoResultEncoder own = out;
         if (own == null) {
             own = loop().takeOutput();
             out = own;
@@ -145,17 +145,17 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
     }
 
     @Override
-    public Fields payload() {
+    public JsonObjectReader payload() {
         return payload;
     }
 
     @Override
-    public Requester requester() {
-        return Envelope.requester(payload.textOrNull("request_id"), payload, Requester.NOBODY);
+    public OperationRequester requester() {
+        return CommandEnvelope.requester(payload.textOrNull("request_id"), payload, OperationRequester.NOBODY);
     }
 
     @Override
-    public LiveSession live() {
+    public SubscriberSession live() {
         if (loop != transport.home()) {
             throw new WrongLoop();
         }
@@ -163,7 +163,7 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
     }
 
     @Override
-    protected CommandLoop commandLoop() {
+    protected CommandExecutor commandLoop() {
         return loop().commands();
     }
 
@@ -189,14 +189,14 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
     }
 
     @Override
-    protected Durability durability() {
+    protected DurabilityRequirement durability() {
         return durability;
     }
 
     @Override
     protected void reset() {
         closeLarge();
-        ProtoOutput written = out;
+        ProtoResultEncoder written = out;
         if (written != null) {
             written.clear();
         }
@@ -205,11 +205,11 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
     }
 
     @Override
-    protected void awaitsRoom(boolean waits) {
+    protected void awaitsLogCapacity(boolean waits) {
         if (waits) {
             loop().register(this);
         }
-        loop().awaitsRoom(waits);
+        loop().awaitsLogCapacity(waits);
     }
 
     @Override
@@ -236,7 +236,7 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
 
     /** The log is synced up to the position that the reply depends on. */
     private void release() {
-        LargeBody body = large();
+        LargeValueBody body = large();
         if (over || body == null) {
             answer();
         } else {
@@ -296,7 +296,7 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
         failure = executed && reason.is(ErrorCode.SHUTTING_DOWN)
                 ? SynapClientException.of(ClientFault.CONNECTION_LOST)
                 : reason;
-        clientGone();
+        clientDisconnected();
         answered();
     }
 
@@ -346,7 +346,7 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
     final void complete() {
         countOut();
         SynapClientException wrong = failure;
-        ProtoOutput written = out;
+        ProtoResultEncoder written = out;
         if (wrong != null) {
             call.failed(wrong);
         } else if (written == null) {
@@ -360,7 +360,7 @@ class EmbeddedCall extends ConnectionCall implements Frames.Receiver {
     }
 
     private void dropOutput() {
-        ProtoOutput written = out;
+        ProtoResultEncoder written = out;
         out = null;
         // A cancelled command may still write into its output.
         if (written != null && failure == null && loop != null) {

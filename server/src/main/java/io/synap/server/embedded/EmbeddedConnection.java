@@ -2,21 +2,21 @@ package io.synap.server.embedded;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.call.LiveConnection;
-import io.synap.server.call.LiveEvent;
-import io.synap.server.call.LiveOutlet;
-import io.synap.server.call.LiveSubscriptions;
+import io.synap.server.call.SubscriberConnection;
+import io.synap.server.call.SubscriptionEvent;
+import io.synap.server.call.ConnectionEventSink;
+import io.synap.server.call.SubscriptionRegistry;
 import io.synap.server.call.SubscriptionMetrics;
-import io.synap.server.security.ConnectedClient;
-import io.synap.server.security.Identity;
+import io.synap.server.security.ConnectionAuthState;
+import io.synap.server.security.ClientIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The connection between an embedded client and its subscriptions. Confined to the client's loop. */
-final class EmbeddedConnection implements LiveConnection {
+final class EmbeddedConnection implements SubscriberConnection {
     /** A client in the server's process may do everything. */
-    static final ConnectedClient CLIENT = new ConnectedClient(Identity.OPEN, "");
+    static final ConnectionAuthState CLIENT = new ConnectionAuthState(ClientIdentity.OPEN, "");
 
     /** How many events a source may send before it must ask again. */
     private static final int EVENTS_MAX = 256;
@@ -24,15 +24,15 @@ final class EmbeddedConnection implements LiveConnection {
     private static final byte[] NOTHING = new byte[0];
 
     /** An event that is not delivered yet. */
-    private record Sent(EmbeddedFeed feed, LiveEvent event) {}
+    private record Sent(EmbeddedSubscription feed, SubscriptionEvent event) {}
 
     private final EmbeddedTransport transport;
-    private final EmbeddedLoop loop;
-    private final LiveSubscriptions subscriptions = new LiveSubscriptions(this);
+    private final EmbeddedEventLoop loop;
+    private final SubscriptionRegistry subscriptions = new SubscriptionRegistry(this);
     /** Events since the last flush. */
     private List<Sent> sent = new ArrayList<>();
 
-    EmbeddedConnection(EmbeddedTransport transport, EmbeddedLoop loop) {
+    EmbeddedConnection(EmbeddedTransport transport, EmbeddedEventLoop loop) {
         this.transport = transport;
         this.loop = loop;
     }
@@ -48,7 +48,7 @@ final class EmbeddedConnection implements LiveConnection {
     }
 
     @Override
-    public ConnectedClient client() {
+    public ConnectionAuthState client() {
         return CLIENT;
     }
 
@@ -58,7 +58,7 @@ final class EmbeddedConnection implements LiveConnection {
     }
 
     @Override
-    public LiveSubscriptions subscriptions() {
+    public SubscriptionRegistry subscriptions() {
         return subscriptions;
     }
 
@@ -79,24 +79,24 @@ final class EmbeddedConnection implements LiveConnection {
 
     /** Only credit limits the waiting events. */
     @Override
-    public int eventRoom() {
+    public int eventCapacity() {
         return EVENTS_MAX;
     }
 
     @Override
-    public void starved(LiveOutlet outlet) {
+    public void resumeWhenWritable(ConnectionEventSink outlet) {
         throw new IllegalStateException("there is always capacity");
     }
 
     @Override
-    public void later(LiveOutlet outlet) {
+    public void resumeLater(ConnectionEventSink outlet) {
         loop.executor().execute(outlet::resume);
     }
 
     @Override
-    public void event(LiveOutlet outlet, LiveEvent event) {
+    public void event(ConnectionEventSink outlet, SubscriptionEvent event) {
         String name = outlet.name();
-        EmbeddedFeed feed = name == null ? null : transport.feed(name);
+        EmbeddedSubscription feed = name == null ? null : transport.feed(name);
         if (feed != null) {
             // Encodes the event now, because its source may have changed at delivery.
             var _ = event.proto();
@@ -114,7 +114,7 @@ final class EmbeddedConnection implements LiveConnection {
     }
 
     private void deliver(List<Sent> batch) {
-        EmbeddedFeed before = null;
+        EmbeddedSubscription before = null;
         for (Sent each : batch) {
             each.feed().event(each.event());
             if (each.feed() != before) {

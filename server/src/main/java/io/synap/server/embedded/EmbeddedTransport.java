@@ -11,8 +11,8 @@ import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireValue;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.security.Identity;
-import io.synap.server.value.Fields;
+import io.synap.server.security.ClientIdentity;
+import io.synap.server.value.JsonObjectReader;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Optional;
@@ -33,21 +33,21 @@ final class EmbeddedTransport implements Transport {
 
     private static final long SUBSCRIBE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
-    final Identity identity;
+    final ClientIdentity identity;
 
-    private final EmbeddedEdge edge;
-    private final EmbeddedLoop home;
+    private final EmbeddedEndpoint endpoint;
+    private final EmbeddedEventLoop home;
     private final EmbeddedConnection connection;
-    private final Map<String, EmbeddedFeed> feeds = new ConcurrentHashMap<>();
+    private final Map<String, EmbeddedSubscription> feeds = new ConcurrentHashMap<>();
     private final AtomicLong feedNumber = new AtomicLong();
     private final AtomicInteger pending = new AtomicInteger();
-    private final Object room = new Object();
+    private final Object capacity = new Object();
     private final AtomicReference<@Nullable SynapClientException> closed = new AtomicReference<>();
 
     /** @param home the loop of its subscriptions */
-    EmbeddedTransport(EmbeddedEdge edge, EmbeddedLoop home, Identity identity) {
+    EmbeddedTransport(EmbeddedEndpoint endpoint, EmbeddedEventLoop home, ClientIdentity identity) {
         this.identity = identity;
-        this.edge = edge;
+        this.endpoint = endpoint;
         this.home = home;
         this.connection = new EmbeddedConnection(this, home);
     }
@@ -59,33 +59,33 @@ final class EmbeddedTransport implements Transport {
             call.failed(over.again());
             return;
         }
-        Fields arguments = arguments(call);
-        if (arguments != null && (pending.get() < PENDING_MAX || awaitRoom(call))) {
-            edge.loop().submit(new EmbeddedCall(this, call, arguments));
+        JsonObjectReader arguments = arguments(call);
+        if (arguments != null && (pending.get() < PENDING_MAX || awaitCapacity(call))) {
+            endpoint.loop().submit(new EmbeddedCall(this, call, arguments));
         }
     }
 
-    private @Nullable Fields arguments(Call<?> call) {
+    private @Nullable JsonObjectReader arguments(Call<?> call) {
         try {
             Arguments encoded = call.arguments();
-            return edge.frames().arguments(encoded.array(), encoded.size());
+            return endpoint.frames().arguments(encoded.array(), encoded.size());
         } catch (SynapException malformed) {
             call.failed(SynapClientException.ofServer(malformed.code().name(), String.valueOf(malformed.getMessage())));
             return null;
         }
     }
 
-    private boolean awaitRoom(Call<?> call) {
+    private boolean awaitCapacity(Call<?> call) {
         boolean late = Thread.currentThread() instanceof FastThreadLocalThread
-                || edge.isHelping()
-                || EmbeddedLoop.isDelivering();
+                || endpoint.isHelping()
+                || EmbeddedEventLoop.isDelivering();
         try {
-            synchronized (room) {
+            synchronized (capacity) {
                 while (!late && pending.get() >= PENDING_MAX && !isClosed()) {
                     long left = call.deadlineNanos() - System.nanoTime();
                     late = left <= 0;
                     if (!late) {
-                        TimeUnit.NANOSECONDS.timedWait(room, left);
+                        TimeUnit.NANOSECONDS.timedWait(capacity, left);
                     }
                 }
             }
@@ -106,15 +106,15 @@ final class EmbeddedTransport implements Transport {
 
     void countOut() {
         if (pending.getAndDecrement() >= PENDING_MAX) {
-            synchronized (room) {
-                room.notifyAll();
+            synchronized (capacity) {
+                capacity.notifyAll();
             }
         }
     }
 
     @Override
     public Feed open(Feed.Request request, Feed.Listener listener) {
-        EmbeddedFeed feed = new EmbeddedFeed(this, "c" + feedNumber.incrementAndGet(), listener);
+        EmbeddedSubscription feed = new EmbeddedSubscription(this, "c" + feedNumber.incrementAndGet(), listener);
         Arguments arguments = request.arguments()
                 .copy()
                 .text("subscription", feed.name())
@@ -130,26 +130,26 @@ final class EmbeddedTransport implements Transport {
             end(feed);
             return feed;
         }
-        Fields payload = arguments(call);
+        JsonObjectReader payload = arguments(call);
         if (payload == null) {
             feed.ended(Optional.of((SynapClientException) call.exceptionNow()));
             feed.deliver();
         } else {
-            home.submit(new FeedCall(this, call, payload, feed));
+            home.submit(new EmbeddedSubscribeCall(this, call, payload, feed));
         }
         return feed;
     }
 
-    private void end(EmbeddedFeed feed) {
+    private void end(EmbeddedSubscription feed) {
         feed.ended(Optional.of(closedReason()));
         feed.deliver();
     }
 
-    void credit(EmbeddedFeed feed, long more) {
+    void credit(EmbeddedSubscription feed, long more) {
         home.execute(() -> connection.credit(feed.name(), more));
     }
 
-    void unsubscribe(EmbeddedFeed feed) {
+    void unsubscribe(EmbeddedSubscription feed) {
         home.execute(() -> {
             var _ = connection.subscriptions().unsubscribe(feed.name());
             feed.ended(Optional.empty());
@@ -157,16 +157,16 @@ final class EmbeddedTransport implements Transport {
         });
     }
 
-    void forget(EmbeddedFeed feed) {
+    void forget(EmbeddedSubscription feed) {
         feeds.remove(feed.name());
     }
 
     @Nullable
-    EmbeddedFeed feed(String name) {
+    EmbeddedSubscription feed(String name) {
         return feeds.get(name);
     }
 
-    EmbeddedLoop home() {
+    EmbeddedEventLoop home() {
         return home;
     }
 
@@ -198,12 +198,12 @@ final class EmbeddedTransport implements Transport {
         if (!closed.compareAndSet(null, reason)) {
             return;
         }
-        synchronized (room) {
-            room.notifyAll();
+        synchronized (capacity) {
+            capacity.notifyAll();
         }
         home.execute(connection.subscriptions()::close);
-        edge.loops().forEach(loop -> loop.execute(() -> loop.end(this)));
+        endpoint.loops().forEach(loop -> loop.execute(() -> loop.end(this)));
         new ArrayList<>(feeds.values()).forEach(this::end);
-        edge.closed(this);
+        endpoint.closed(this);
     }
 }

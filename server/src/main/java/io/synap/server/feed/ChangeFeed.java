@@ -3,12 +3,12 @@ package io.synap.server.feed;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.thread.Threads;
-import io.synap.replication.Persistence;
+import io.synap.replication.NodePersistence;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.OperationLog;
-import io.synap.server.limit.Limit;
-import io.synap.server.node.Node;
+import io.synap.server.limit.LimitHitCounter;
+import io.synap.server.node.DataNode;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -34,23 +34,23 @@ public final class ChangeFeed implements AutoCloseable {
     /** Stands for a history that was lost; no real history has this ID. */
     private static final HistoryId LOST = new HistoryId(0, 0);
 
-    private final Node node;
-    private final @Nullable Persistence persistence;
-    private final FeedLimits limits;
+    private final DataNode node;
+    private final @Nullable NodePersistence persistence;
+    private final ChangeFeedLimits limits;
     private final ConcurrentLinkedQueue<Runnable> inbox = new ConcurrentLinkedQueue<>();
-    private final Set<FeedReader> subscribers = ConcurrentHashMap.newKeySet();
+    private final Set<ChangeFeedReader> subscribers = ConcurrentHashMap.newKeySet();
     private final LongAdder changes = new LongAdder();
     private final LongAdder gaps = new LongAdder();
 
     private volatile long pendingBytesMax;
 
     // Guarded by this.
-    private @Nullable FeedLoop loop;
+    private @Nullable ChangeFeedLoop loop;
     private @Nullable Thread thread;
     private boolean closed;
 
     /** @param persistence null if the node stores nothing */
-    public ChangeFeed(Node node, @Nullable Persistence persistence, FeedLimits limits) {
+    public ChangeFeed(DataNode node, @Nullable NodePersistence persistence, ChangeFeedLimits limits) {
         this.node = node;
         this.persistence = persistence;
         this.limits = limits;
@@ -60,13 +60,13 @@ public final class ChangeFeed implements AutoCloseable {
     // --- Positions ---
 
     /** The position after all changes so far. */
-    public FeedPosition now() {
-        return new FeedPosition(history(), node.sequences());
+    public ChangeFeedPosition now() {
+        return new ChangeFeedPosition(history(), node.sequences());
     }
 
     /** The position before the oldest change in the log. */
-    public FeedPosition first() {
-        return new FeedPosition(history(), log().oldest());
+    public ChangeFeedPosition first() {
+        return new ChangeFeedPosition(history(), log().oldest());
     }
 
     /**
@@ -75,14 +75,14 @@ public final class ChangeFeed implements AutoCloseable {
      *
      * @throws SynapException INVALID_ARGUMENT if the key's shard has not reached that version
      */
-    public FeedPosition after(int shard, long version) {
+    public ChangeFeedPosition after(int shard, long version) {
         long[] sequences = node.sequences().toArray();
         if (version < 0 || version > sequences[shard]) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "no key has had this version");
         }
         boolean lost = kept().manifest().manifest().lacks(shard, version, sequences[shard]);
         sequences[shard] = version;
-        return new FeedPosition(lost ? LOST : history(), SequenceVector.of(sequences));
+        return new ChangeFeedPosition(lost ? LOST : history(), SequenceVector.of(sequences));
     }
 
     /**
@@ -90,8 +90,8 @@ public final class ChangeFeed implements AutoCloseable {
      *
      * @throws SynapException INVALID_CURSOR if it is malformed or newer than the last change
      */
-    public FeedPosition parse(String cursor) {
-        FeedPosition position = FeedPosition.parse(cursor);
+    public ChangeFeedPosition parse(String cursor) {
+        ChangeFeedPosition position = ChangeFeedPosition.parse(cursor);
         if (position.history().equals(history()) && !position.sequences().isWithin(node.sequences())) {
             throw new SynapException(ErrorCode.INVALID_CURSOR, "the cursor lies ahead of what has happened");
         }
@@ -99,14 +99,14 @@ public final class ChangeFeed implements AutoCloseable {
     }
 
     /** Whether the log still has all changes after a position, in this history or an earlier one that it continues. */
-    public boolean holds(FeedPosition position) {
+    public boolean holds(ChangeFeedPosition position) {
         return kept().manifest().manifest().continues(position.history(), position.sequences())
                 && log().oldest().isWithin(position.sequences());
     }
 
     /** The error for a position that is not held. */
     public SynapException expired() {
-        return PageReader.expired(first());
+        return ChangePageReader.expired(first());
     }
 
     // --- Reading ---
@@ -119,14 +119,14 @@ public final class ChangeFeed implements AutoCloseable {
      * @return completes on the feed's thread; fails with CURSOR_EXPIRED if the position is no longer held
      * @throws SynapException OVERLOADED if the limit of subscribers is reached
      */
-    public CompletableFuture<ChangePage> read(FeedPosition from, ChangeFilter filter, int limit, long waitMillis) {
+    public CompletableFuture<ChangePage> read(ChangeFeedPosition from, ChangeFilter filter, int limit, long waitMillis) {
         if (!holds(from)) {
             return CompletableFuture.failedFuture(expired());
         }
         CompletableFuture<ChangePage> done = new CompletableFuture<>();
-        PageReader page = new PageReader(
+        ChangePageReader page = new ChangePageReader(
                 filter,
-                new FeedPosition(history(), from.sequences()),
+                new ChangeFeedPosition(history(), from.sequences()),
                 node.sequences(),
                 limit,
                 System.nanoTime(),
@@ -142,15 +142,15 @@ public final class ChangeFeed implements AutoCloseable {
      *
      * @throws SynapException OVERLOADED if the limit of subscribers is reached
      */
-    public FeedSubscription subscribe(FeedPosition from, ChangeFilter filter, ChangeReceiver receiver) {
-        FeedSubscription subscription = new FeedSubscription(this, filter, from.sequences(), receiver);
+    public ChangeFeedSubscription subscribe(ChangeFeedPosition from, ChangeFilter filter, ChangeFeedListener receiver) {
+        ChangeFeedSubscription subscription = new ChangeFeedSubscription(this, filter, from.sequences(), receiver);
         add(subscription);
         return subscription;
     }
 
-    private void add(FeedReader subscriber) {
+    private void add(ChangeFeedReader subscriber) {
         if (subscribers.size() >= limits.subscribersMax()) {
-            throw Limit.CHANGE_READERS.refuses(
+            throw LimitHitCounter.CHANGE_READERS.refuses(
                     new SynapException(ErrorCode.OVERLOADED, "as many read changes as may (feed.subscribers_max)"));
         }
         subscribers.add(subscriber);
@@ -169,18 +169,18 @@ public final class ChangeFeed implements AutoCloseable {
         return pendingBytesMax;
     }
 
-    void resume(FeedSubscription subscription) {
+    void resume(ChangeFeedSubscription subscription) {
         execute(each -> each.resume(subscription));
     }
 
     /** Ends a subscriber; the thread releases its resources. */
-    void closed(FeedReader subscriber) {
+    void closed(ChangeFeedReader subscriber) {
         forget(subscriber);
-        execute(FeedLoop::sweep);
+        execute(ChangeFeedLoop::sweep);
     }
 
     /** Removes a subscriber from the statistics. */
-    void forget(FeedReader subscriber) {
+    void forget(ChangeFeedReader subscriber) {
         subscribers.remove(subscriber);
         share();
     }
@@ -218,20 +218,20 @@ public final class ChangeFeed implements AutoCloseable {
 
     /** A command for the feed's thread. */
     private interface Command {
-        void run(FeedLoop loop);
+        void run(ChangeFeedLoop loop);
     }
 
     private synchronized void execute(Command command) {
-        FeedLoop running = loop;
+        ChangeFeedLoop running = loop;
         if (running == null) {
             if (closed || subscribers.isEmpty()) {
                 return;
             }
-            running = new FeedLoop(this, kept(), node, limits, changes, gaps);
+            running = new ChangeFeedLoop(this, kept(), node, limits, changes, gaps);
             loop = running;
             thread = Thread.ofPlatform().name("synap-feed").daemon().start(running);
         }
-        FeedLoop current = running;
+        ChangeFeedLoop current = running;
         inbox.add(() -> command.run(current));
         running.wake();
     }
@@ -242,7 +242,7 @@ public final class ChangeFeed implements AutoCloseable {
     }
 
     /** Returns whether the thread can end because there is no command for it. */
-    synchronized boolean mayEnd(FeedLoop ending) {
+    synchronized boolean mayEnd(ChangeFeedLoop ending) {
         if (!inbox.isEmpty()) {
             return false;
         }
@@ -251,7 +251,7 @@ public final class ChangeFeed implements AutoCloseable {
     }
 
     /** The thread ends; the next subscriber starts another one. */
-    synchronized void ended(FeedLoop ending) {
+    synchronized void ended(ChangeFeedLoop ending) {
         if (loop == ending) {
             loop = null;
             inbox.clear();
@@ -284,7 +284,7 @@ public final class ChangeFeed implements AutoCloseable {
     }
 
     String cursor(SequenceVector position) {
-        return new FeedPosition(history(), position).cursor();
+        return new ChangeFeedPosition(history(), position).cursor();
     }
 
     private HistoryId history() {
@@ -295,8 +295,8 @@ public final class ChangeFeed implements AutoCloseable {
         return kept().log();
     }
 
-    private Persistence kept() {
-        Persistence present = persistence;
+    private NodePersistence kept() {
+        NodePersistence present = persistence;
         if (present == null) {
             throw new SynapException(
                     ErrorCode.NOT_SUPPORTED, "changes are read from the log, and persistence.enabled is false");

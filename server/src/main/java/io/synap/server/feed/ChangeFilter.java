@@ -2,9 +2,9 @@ package io.synap.server.feed;
 
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.resp.Glob;
-import io.synap.server.security.Domain;
+import io.synap.server.security.PermissionDomain;
 import io.synap.server.security.Permission;
-import io.synap.server.security.Rights;
+import io.synap.server.security.EffectivePermissions;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
 import java.util.List;
@@ -15,9 +15,9 @@ import java.util.Set;
  * keys matches every pattern of keys.
  */
 public final class ChangeFilter {
-    private final EnumSet<ChangeFamily> families;
+    private final EnumSet<ChangedObjectType> families;
     private final List<Glob> patterns;
-    private final Rights rights;
+    private final EffectivePermissions rights;
     private final boolean allDatabases;
 
     /**
@@ -25,19 +25,19 @@ public final class ChangeFilter {
      * @param patterns globs as in Redis' KEYS; empty for all, including changes without a name
      * @param rights of the client
      */
-    public ChangeFilter(Set<ChangeFamily> families, List<String> patterns, Rights rights) {
+    public ChangeFilter(Set<ChangedObjectType> families, List<String> patterns, EffectivePermissions rights) {
         this(families, patterns, rights, true);
     }
 
     /** For a watch on keys, which sees database 0, as the commands that read them. */
-    public static ChangeFilter ofKeys(List<String> patterns, Rights rights) {
-        return new ChangeFilter(EnumSet.of(ChangeFamily.KV), patterns, rights, false);
+    public static ChangeFilter ofKeys(List<String> patterns, EffectivePermissions rights) {
+        return new ChangeFilter(EnumSet.of(ChangedObjectType.KV), patterns, rights, false);
     }
 
-    private ChangeFilter(Set<ChangeFamily> families, List<String> patterns, Rights rights, boolean allDatabases) {
+    private ChangeFilter(Set<ChangedObjectType> families, List<String> patterns, EffectivePermissions rights, boolean allDatabases) {
         this.allDatabases = allDatabases;
         this.rights = rights;
-        this.families = families.isEmpty() ? EnumSet.allOf(ChangeFamily.class) : EnumSet.copyOf(families);
+        this.families = families.isEmpty() ? EnumSet.allOf(ChangedObjectType.class) : EnumSet.copyOf(families);
         this.patterns = patterns.stream()
                 .map(pattern -> new Glob(pattern.getBytes(StandardCharsets.UTF_8)))
                 .toList();
@@ -50,7 +50,7 @@ public final class ChangeFilter {
                 : patterns.stream().map(Glob::prefix).toList();
     }
 
-    boolean matches(OperationChanges what) {
+    boolean matches(OperationChangeDecoder what) {
         if (!families.contains(what.family()) || (!allDatabases && what.database() != 0)) {
             return false;
         }
@@ -61,7 +61,7 @@ public final class ChangeFilter {
             return true;
         }
         if (!what.named()) {
-            return what.family() == ChangeFamily.KV;
+            return what.family() == ChangedObjectType.KV;
         }
         for (int i = 0; i < patterns.size(); i++) {
             if (patterns.get(i).matches(what.name(), what.nameLength())) {
@@ -72,16 +72,16 @@ public final class ChangeFilter {
     }
 
     /** A change that {@link #matches}, without the other name of a rename if the client may not read that key. */
-    Change visible(OperationChanges what) {
+    ChangeFeedEntry visible(OperationChangeDecoder what) {
         long other = rights.isUnlimited() ? 0 : what.otherOfRename();
         boolean readable = other == 0
                 || rights.allow(
-                        Domain.KV, Permission.READ, EncodedOperation.key(other), EncodedOperation.keyLength(other));
+                        PermissionDomain.KV, Permission.READ, EncodedOperation.key(other), EncodedOperation.keyLength(other));
         return readable ? what.change() : what.change().withoutOther();
     }
 
-    private boolean mayRead(OperationChanges what) {
-        Domain domain = what.family().domain();
+    private boolean mayRead(OperationChangeDecoder what) {
+        PermissionDomain domain = what.family().domain();
         return what.named()
                 ? rights.allow(domain, Permission.READ, what.name(), what.nameLength())
                 : rights.allowAny(domain, Permission.READ);

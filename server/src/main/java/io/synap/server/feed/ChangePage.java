@@ -3,7 +3,7 @@ package io.synap.server.feed;
 import java.util.List;
 
 /** A page of changes and the cursor of the next page. Immutable. */
-public record ChangePage(List<Change> changes, String cursor) {
+public record ChangePage(List<ChangeFeedEntry> changes, String cursor) {
     public ChangePage {
         changes = List.copyOf(changes);
     }

@@ -3,5 +3,5 @@ package io.synap.server.hook;
 /** Counts the calls of all event loops. Thread-safe. */
 public interface HookMeter {
     /** @param result allowed, refused, failed or overloaded */
-    void ended(Hook hook, String result, long nanos);
+    void ended(HookType hook, String result, long nanos);
 }

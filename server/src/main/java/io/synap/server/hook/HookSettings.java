@@ -1,7 +1,7 @@
 package io.synap.server.hook;
 
-import io.synap.server.security.Grant;
-import io.synap.server.security.Namespaces;
+import io.synap.server.security.PermissionGrant;
+import io.synap.server.security.NamespaceResolver;
 import java.util.List;
 
 /**
@@ -11,14 +11,14 @@ import java.util.List;
  * @param auditRoom stays hidden from the users that the backend names
  */
 public record HookSettings(
-        Namespaces namespaces,
+        NamespaceResolver namespaces,
         String url,
         String secret,
         boolean onConnect,
         boolean onDisconnect,
         List<String> headers,
         List<String> cookies,
-        List<Grant> grants,
+        List<PermissionGrant> grants,
         String auditRoom,
         int timeoutMillis,
         int connectionsMax,

@@ -1,7 +1,7 @@
 package io.synap.server.http;
 
-import io.synap.server.call.account.AccountFamily;
-import io.synap.server.command.Shape;
+import io.synap.server.call.account.AccountHandlers;
+import io.synap.server.command.FieldSchema;
 import java.util.List;
 
 /** The routes of the commands on accounts, which are those of the hivellm/synap-compatible API and more. Stateless. */
@@ -14,45 +14,45 @@ final class AccountRoutes {
 
     private AccountRoutes() {}
 
-    static List<Route> of(AccountFamily accounts) {
-        return ShortDialect.of(List.of(
-                Route.post("/auth/login").command("auth.login"),
-                Route.get("/auth/me").command("auth.me"),
-                Route.post("/auth/tokens").command("auth.token"),
-                Route.post(KEYS).command("apikey.create"),
-                Route.get(KEYS).command("apikey.list"),
-                Route.delete(KEYS + "/{id}").command("apikey.remove"),
-                Route.post(USERS).command("user.create"),
-                Route.get(USERS).command("user.list"),
-                Route.get(USER).command("user.get"),
-                Route.patch(USER).command("user.change"),
-                Route.delete(USER).command("user.remove"),
-                Route.post(USER + "/password")
+    static List<HttpRoute> of(AccountHandlers accounts) {
+        return CompatibilityRoutes.of(List.of(
+                HttpRoute.post("/auth/login").command("auth.login"),
+                HttpRoute.get("/auth/me").command("auth.me"),
+                HttpRoute.post("/auth/tokens").command("auth.token"),
+                HttpRoute.post(KEYS).command("apikey.create"),
+                HttpRoute.get(KEYS).command("apikey.list"),
+                HttpRoute.delete(KEYS + "/{id}").command("apikey.remove"),
+                HttpRoute.post(USERS).command("user.create"),
+                HttpRoute.get(USERS).command("user.list"),
+                HttpRoute.get(USER).command("user.get"),
+                HttpRoute.patch(USER).command("user.change"),
+                HttpRoute.delete(USER).command("user.remove"),
+                HttpRoute.post(USER + "/password")
                         .to(accounts.logins()::changePasswordOf)
                         .command("auth.password")
                         .reads("old_password?:string new_password:string")
                         .answers(DONE),
-                Route.post(USER + "/enable")
+                HttpRoute.post(USER + "/enable")
                         .to(accounts.users()::enable)
                         .command("user.change", "Enables a user.")
-                        .reads(Shape.NONE)
+                        .reads(FieldSchema.NONE)
                         .answers(DONE),
-                Route.post(USER + "/disable")
+                HttpRoute.post(USER + "/disable")
                         .to(accounts.users()::disable)
                         .command("user.change", "Disables a user, also on open connections.")
-                        .reads(Shape.NONE)
+                        .reads(FieldSchema.NONE)
                         .answers(DONE),
-                Route.post(USER + "/roles")
+                HttpRoute.post(USER + "/roles")
                         .to(accounts.users()::addRole)
                         .command("user.change", "Gives a user one more role.")
                         .reads("role:string")
                         .answers(DONE),
-                Route.delete(USER + "/roles/{role}")
+                HttpRoute.delete(USER + "/roles/{role}")
                         .to(accounts.users()::takeRole)
                         .command("user.change", "Takes a role from a user.")
                         .answers(DONE),
-                Route.get(ROLES).command("role.list"),
-                Route.put(ROLES + "/{name}").taking(Route.Body.JSON).command("role.set"),
-                Route.delete(ROLES + "/{name}").command("role.remove")));
+                HttpRoute.get(ROLES).command("role.list"),
+                HttpRoute.put(ROLES + "/{name}").taking(HttpRoute.Body.JSON).command("role.set"),
+                HttpRoute.delete(ROLES + "/{name}").command("role.remove")));
     }
 }

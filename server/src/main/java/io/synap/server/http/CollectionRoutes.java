@@ -2,15 +2,15 @@ package io.synap.server.http;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.protocol.table.CommandRow;
-import io.synap.protocol.table.CommandRows;
-import io.synap.server.call.Dialect;
-import io.synap.server.call.collection.RowCalls;
+import io.synap.protocol.table.RespCommandMapping;
+import io.synap.protocol.table.RespCommandMappings;
+import io.synap.server.call.ApiDialect;
+import io.synap.server.call.collection.RespBridgeHandlers;
 import io.synap.server.command.CommandCatalogue;
-import io.synap.server.command.RowCatalogue;
-import io.synap.server.command.Shape;
-import io.synap.server.value.Fields;
-import io.synap.server.value.NativeText;
+import io.synap.server.command.CollectionCommandCatalogue;
+import io.synap.server.command.FieldSchema;
+import io.synap.server.value.JsonObjectReader;
+import io.synap.server.value.NativeByteString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +18,7 @@ import java.util.Map;
 /**
  * The routes of collections, scripts and transactions. Stateless.
  *
- * <p>A line has the method, the path, the command and, if it is not that of the command, the result as in {@link CommandRows}. The
+ * <p>A line has the method, the path, the command and, if it is not that of the command, the result as in {@link RespCommandMappings}. The
  * variables of the path, the query and the body together are the command's payload.
  */
 final class CollectionRoutes {
@@ -162,29 +162,29 @@ final class CollectionRoutes {
 
     /** By path: the fields whose default differs from that of the command. */
     private static final Map<String, Map<String, String>> DEFAULTS =
-            Map.of(ShortDialect.PREFIX + "/bitmaps/{key}", Map.of("unit", "byte"));
+            Map.of(CompatibilityRoutes.PREFIX + "/bitmaps/{key}", Map.of("unit", "byte"));
 
     private CollectionRoutes() {}
 
-    static List<Route> of(RowCalls rows) {
-        return ShortDialect.behind(routes(REST, ShortDialect.PREFIX, rows), ShortDialect.of(routes(SHORT, "", rows)));
+    static List<HttpRoute> of(RespBridgeHandlers rows) {
+        return CompatibilityRoutes.behind(routes(REST, CompatibilityRoutes.PREFIX, rows), CompatibilityRoutes.of(routes(SHORT, "", rows)));
     }
 
-    private static List<Route> routes(String table, String prefix, RowCalls rows) {
-        List<Route> routes = new ArrayList<>();
+    private static List<HttpRoute> routes(String table, String prefix, RespBridgeHandlers rows) {
+        List<HttpRoute> routes = new ArrayList<>();
         for (String line : table.strip().split("\n", -1)) {
             String[] words = line.split(" ", 4);
             String path = prefix + words[1];
-            Route route = switch (words[0]) {
-                case "GET" -> Route.get(path);
-                case "PUT" -> Route.put(path).taking(Route.Body.JSON);
-                case "PATCH" -> Route.patch(path);
-                case "DELETE" -> Route.delete(path).taking(prefix.isEmpty() ? Route.Body.JSON : Route.Body.NONE);
-                default -> Route.post(path);
+            HttpRoute route = switch (words[0]) {
+                case "GET" -> HttpRoute.get(path);
+                case "PUT" -> HttpRoute.put(path).taking(HttpRoute.Body.JSON);
+                case "PATCH" -> HttpRoute.patch(path);
+                case "DELETE" -> HttpRoute.delete(path).taking(prefix.isEmpty() ? HttpRoute.Body.JSON : HttpRoute.Body.NONE);
+                default -> HttpRoute.post(path);
             };
-            CommandRow row = CommandRows.find(words[2]);
+            RespCommandMapping row = RespCommandMappings.find(words[2]);
             if (row != null && words.length == 4) {
-                row = new CommandRow(row.name(), row.steps(), CommandRow.results(words[3]));
+                row = new RespCommandMapping(row.name(), row.steps(), RespCommandMapping.results(words[3]));
             }
             routes.add(
                     row == null
@@ -195,40 +195,40 @@ final class CollectionRoutes {
         return routes;
     }
 
-    private static Route of(Route route, CommandRow row, RowCalls rows) {
+    private static HttpRoute of(HttpRoute route, RespCommandMapping row, RespBridgeHandlers rows) {
         List<String> variables = new ArrayList<>();
         for (String part : route.template().split("/", -1)) {
             if (part.startsWith("{")) {
                 variables.add(part.substring(1, part.length() - 1));
             }
         }
-        boolean hasBody = route.body() != Route.Body.NONE;
+        boolean hasBody = route.body() != HttpRoute.Body.NONE;
         Map<String, String> defaults = DEFAULTS.getOrDefault(route.template(), Map.of());
-        Shape takes = CommandCatalogue.get(row.name()).takes();
+        FieldSchema takes = CommandCatalogue.get(row.name()).takes();
         // A query has no lists.
-        Shape others = takes.without(field ->
+        FieldSchema others = takes.without(field ->
                 variables.contains(field.name()) || (!hasBody && field.type().equals("array")));
         return (hasBody ? route.reads(others) : route.query(others))
-                .answers(RowCatalogue.answers(row.results()))
+                .answers(CollectionCommandCatalogue.answers(row.results()))
                 .by(exchange -> rows.execute(
                         row,
-                        new RouteCall(exchange, 0),
+                        new RestCommandCall(exchange, 0),
                         payload(exchange, hasBody, variables, defaults),
-                        !hasBody && exchange.dialect() == Dialect.REST));
+                        !hasBody && exchange.dialect() == ApiDialect.REST));
     }
 
-    private static Fields payload(
-            Exchange exchange, boolean hasBody, List<String> variables, Map<String, String> defaults) {
+    private static JsonObjectReader payload(
+            HttpServerExchange exchange, boolean hasBody, List<String> variables, Map<String, String> defaults) {
         ObjectNode payload = JsonNodeFactory.instance.objectNode();
         defaults.forEach(payload::put);
         exchange.query().forEach(payload::put);
-        Fields body = hasBody ? exchange.fields() : Fields.of(null);
+        JsonObjectReader body = hasBody ? exchange.fields() : JsonObjectReader.of(null);
         body.names().forEach(name -> payload.set(name, body.any(name)));
-        NativeText text = new NativeText();
+        NativeByteString text = new NativeByteString();
         for (int i = 0; i < variables.size(); i++) {
             exchange.path(i, text);
             payload.put(variables.get(i), text.toArray());
         }
-        return Fields.of(payload);
+        return JsonObjectReader.of(payload);
     }
 }

@@ -1,7 +1,7 @@
 package io.synap.server.http;
 
 import io.synap.server.call.CommandRegistry;
-import io.synap.server.call.topic.TopicFamily;
+import io.synap.server.call.topic.TopicHandlerRegistry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -17,17 +17,17 @@ final class ConsumerGroupRoutes {
 
     private ConsumerGroupRoutes() {}
 
-    static List<Route> of(TopicFamily topics, CommandRegistry commands) {
-        List<Route> routes = new ArrayList<>(List.of(
-                Route.get(GROUPS)
+    static List<HttpRoute> of(TopicHandlerRegistry topics, CommandRegistry commands) {
+        List<HttpRoute> routes = new ArrayList<>(List.of(
+                HttpRoute.get(GROUPS)
                         .to(topics::groups)
                         .command("group.list", "Lists exclusive groups with their figures.")
                         .query("limit?:integer cursor?:string")
                         .answers("data:array metadata:object"),
-                Route.post(GROUP).creating().command("group.create"),
-                Route.get(GROUP).command("group.stats"),
-                Route.delete(GROUP).removing().command("group.delete"),
-                Route.get(GROUP + "/offsets/{partition}").command("group.offset")));
+                HttpRoute.post(GROUP).creating().command("group.create"),
+                HttpRoute.get(GROUP).command("group.stats"),
+                HttpRoute.delete(GROUP).removing().command("group.delete"),
+                HttpRoute.get(GROUP + "/offsets/{partition}").command("group.offset")));
         ofMembersAndOffsets(GROUP).forEach(routes::add);
         ofMembersAndOffsets(ROOM_GROUP)
                 .map(route -> inRoom(route, topics, commands))
@@ -35,20 +35,20 @@ final class ConsumerGroupRoutes {
         return routes;
     }
 
-    private static Stream<Route> ofMembersAndOffsets(String group) {
+    private static Stream<HttpRoute> ofMembersAndOffsets(String group) {
         String member = group + "/members/{member}";
         return Stream.of(
-                Route.post(group + "/members").creating().command("group.join"),
-                Route.get(member).command("group.assignment"),
-                Route.delete(member).removing().command("group.leave"),
-                Route.post(member + "/heartbeat").command("group.heartbeat"),
-                Route.get(group + "/offsets").command("group.offsets"),
-                Route.post(group + "/offsets/commit").command("group.commit"),
-                Route.post(group + "/offsets/reset").command("group.reset"));
+                HttpRoute.post(group + "/members").creating().command("group.join"),
+                HttpRoute.get(member).command("group.assignment"),
+                HttpRoute.delete(member).removing().command("group.leave"),
+                HttpRoute.post(member + "/heartbeat").command("group.heartbeat"),
+                HttpRoute.get(group + "/offsets").command("group.offsets"),
+                HttpRoute.post(group + "/offsets/commit").command("group.commit"),
+                HttpRoute.post(group + "/offsets/reset").command("group.reset"));
     }
 
     /** Checks that the group reads the room before the command, for which the group is the second variable of the path. */
-    private static Route inRoom(Route route, TopicFamily topics, CommandRegistry commands) {
+    private static HttpRoute inRoom(HttpRoute route, TopicHandlerRegistry topics, CommandRegistry commands) {
         RouteHandler check = RouteHandler.to(topics.roomGroups()::ensureGroup);
         RouteHandler execute = RouteHandler.to(commands.handler(route.command()), 1);
         return route.describedAsCommand().by(exchange -> {

@@ -2,7 +2,7 @@ package io.synap.server.http;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.value.Fields;
+import io.synap.server.value.JsonObjectReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -106,6 +106,6 @@ final class EntityTags {
     }
 
     private static SynapException malformed() {
-        return Fields.invalid("If-Match and If-None-Match take versions in quotes, separated by commas, or *");
+        return JsonObjectReader.invalid("If-Match and If-None-Match take versions in quotes, separated by commas, or *");
     }
 }

@@ -17,14 +17,14 @@ final class Gzip {
      *
      * @param bytesMin the size from which replies are compressed; 0 for never
      */
-    static boolean suits(Exchange exchange, int length, int bytesMin) {
+    static boolean suits(HttpServerExchange exchange, int length, int bytesMin) {
         if (bytesMin == 0 || length < bytesMin || exchange.version() >= 0 || exchange.isHead()) {
             return false;
         }
         return isAccepted(exchange);
     }
 
-    static boolean isAccepted(Exchange exchange) {
+    static boolean isAccepted(HttpServerExchange exchange) {
         String accepted = exchange.header(HeaderNames.ACCEPT_ENCODING);
         return accepted != null && accepts(accepted);
     }

@@ -45,10 +45,10 @@ public final class HeaderNames {
     static final CharSequence MEMBER = HttpHeaders.createOptimized("x-synap-member");
 
     /** Whether a request was forwarded by two members, so that it must not be forwarded again. */
-    static final CharSequence PASSED_ON_TWICE = HttpHeaders.createOptimized("x-synap-member-again");
+    static final CharSequence FORWARDED_TWICE = HttpHeaders.createOptimized("x-synap-member-again");
 
     /** How often a request was forwarded from one group to another one. */
-    static final CharSequence GROUPS_PASSED = HttpHeaders.createOptimized("x-synap-groups-passed");
+    static final CharSequence GROUP_HOPS = HttpHeaders.createOptimized("x-synap-groups-passed");
 
     /** How long a request has waited for messages in the groups that have forwarded it. */
     static final CharSequence WAITED_MILLIS = HttpHeaders.createOptimized("x-synap-waited-ms");

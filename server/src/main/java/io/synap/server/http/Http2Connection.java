@@ -2,7 +2,7 @@ package io.synap.server.http;
 
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.synap.server.security.Identity;
+import io.synap.server.security.ClientIdentity;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
@@ -15,18 +15,18 @@ import java.util.Set;
  * A connection with HTTP/2, which carries several requests at the same time. Each has a stream, which the server treats as
  * a connection with one request: its client can be another one, and it can end without the others.
  */
-final class Http2Connection extends ConnectionState {
+final class Http2Connection extends HttpConnectionState {
     private static final long NO_ERROR = 0;
     private static final long CANCEL = 8;
 
     private final Set<Stream> streams = new HashSet<>();
 
-    Http2Connection(ConnectionState opened, Identity guest) {
+    Http2Connection(HttpConnectionState opened, ClientIdentity guest) {
         super(opened, guest);
     }
 
     @Override
-    ConnectionState of(HttpServerResponse response, Identity guest) {
+    HttpConnectionState of(HttpServerResponse response, ClientIdentity guest) {
         return new Stream(response, guest);
     }
 
@@ -45,7 +45,7 @@ final class Http2Connection extends ConnectionState {
     }
 
     @Override
-    void addOverdue(HttpLimits limits, long now, Collection<ConnectionState> overdue) {
+    void addOverdue(HttpLimits limits, long now, Collection<HttpConnectionState> overdue) {
         // A client can end a stream whose request has not arrived completely.
         if (streams.removeIf(Stream::isClosed) && streams.isEmpty()) {
             enter(Phase.IDLE, now);
@@ -56,10 +56,10 @@ final class Http2Connection extends ConnectionState {
         streams.forEach(stream -> stream.addOverdue(limits, now, overdue));
     }
 
-    private final class Stream extends ConnectionState {
+    private final class Stream extends HttpConnectionState {
         private final HttpServerResponse response;
 
-        Stream(HttpServerResponse response, Identity guest) {
+        Stream(HttpServerResponse response, ClientIdentity guest) {
             super(Http2Connection.this, guest);
             this.response = response;
         }
@@ -100,7 +100,7 @@ final class Http2Connection extends ConnectionState {
         }
 
         @Override
-        void breakOff(HttpVersion version) {
+        void abort(HttpVersion version) {
             close();
         }
 

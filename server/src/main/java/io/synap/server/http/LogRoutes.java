@@ -3,12 +3,12 @@ package io.synap.server.http;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.Reply;
-import io.synap.analysis.command.Request;
-import io.synap.server.call.Durability;
-import io.synap.server.call.logs.LogCalls;
-import io.synap.server.command.LogCatalogue;
-import io.synap.server.value.NativeText;
+import io.synap.analysis.command.LogCommandReply;
+import io.synap.analysis.command.LogCommandRequest;
+import io.synap.server.call.DurabilityRequirement;
+import io.synap.server.call.logs.LogAnalysisHandlers;
+import io.synap.server.command.LogCommandCatalogue;
+import io.synap.server.value.NativeByteString;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -25,12 +25,12 @@ final class LogRoutes {
     private static final Set<String> CREDENTIALS =
             Set.of("authorization", "proxy-authorization", "cookie", "x-synap-member");
 
-    private final LogCalls calls;
-    private final NativeText part = new NativeText();
+    private final LogAnalysisHandlers calls;
+    private final NativeByteString part = new NativeByteString();
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Answer(int status, Map<String, String> headers, byte[] body) {
-        void put(LogCommand command, Exchange exchange) {
+        void put(LogCommand command, HttpServerExchange exchange) {
             exchange.status(status == 0 ? command.status() : status).out().raw(body);
             headers.forEach(exchange::replyHeader);
         }
@@ -51,26 +51,26 @@ final class LogRoutes {
         }
     }
 
-    LogRoutes(LogCalls calls) {
+    LogRoutes(LogAnalysisHandlers calls) {
         this.calls = calls;
     }
 
-    List<Route> routes() {
-        List<Route> routes = new ArrayList<>();
-        for (LogCommand command : LogCatalogue.DECLARED) {
+    List<HttpRoute> routes() {
+        List<HttpRoute> routes = new ArrayList<>();
+        for (LogCommand command : LogCommandCatalogue.DECLARED) {
             command.routes().forEach(declared -> routes.add(route(command, declared)));
         }
         return routes;
     }
 
-    private Route route(LogCommand command, LogCommand.Route declared) {
+    private HttpRoute route(LogCommand command, LogCommand.Route declared) {
         String path = declared.path();
-        Route route = switch (declared.method()) {
-            case "GET" -> Route.get(path);
-            case "DELETE" -> Route.delete(path);
-            case "POST" -> Route.post(path).taking(body(command));
-            case "PUT" -> Route.put(path).taking(body(command));
-            case "PATCH" -> Route.patch(path).taking(body(command));
+        HttpRoute route = switch (declared.method()) {
+            case "GET" -> HttpRoute.get(path);
+            case "DELETE" -> HttpRoute.delete(path);
+            case "POST" -> HttpRoute.post(path).taking(body(command));
+            case "PUT" -> HttpRoute.put(path).taking(body(command));
+            case "PATCH" -> HttpRoute.patch(path).taking(body(command));
             default -> throw new IllegalArgumentException("no such method: " + declared);
         };
         route = route.command(command.name());
@@ -90,20 +90,20 @@ final class LogRoutes {
         return route.describedAsCommand().by(exchange -> execute(command, variables, exchange));
     }
 
-    private static Route.Body body(LogCommand command) {
+    private static HttpRoute.Body body(LogCommand command) {
         return switch (command.body()) {
-            case ARGUMENTS -> Route.Body.JSON;
-            case BYTES -> Route.Body.BYTES;
-            case STREAM -> Route.Body.STREAM;
+            case ARGUMENTS -> HttpRoute.Body.JSON;
+            case BYTES -> HttpRoute.Body.BYTES;
+            case STREAM -> HttpRoute.Body.STREAM;
         };
     }
 
-    private void execute(LogCommand command, List<String> variables, Exchange exchange) {
+    private void execute(LogCommand command, List<String> variables, HttpServerExchange exchange) {
         ObjectNode arguments = JsonNodeFactory.instance.objectNode();
         exchange.query().forEach(arguments::put);
-        arguments.remove(Durability.NAMES).remove(QueryString.STALE);
-        if (exchange.takes(Route.Body.JSON)) {
-            LogCalls.copy(exchange.fields(), exchange.route().request(), arguments);
+        arguments.remove(DurabilityRequirement.NAMES).remove(QueryString.STALE);
+        if (exchange.takes(HttpRoute.Body.JSON)) {
+            LogAnalysisHandlers.copy(exchange.fields(), exchange.route().request(), arguments);
         }
         for (int i = 0; i < variables.size(); i++) {
             exchange.path(i, part);
@@ -111,55 +111,55 @@ final class LogRoutes {
         }
         calls.execute(
                 command,
-                new RouteCall(exchange, 0),
+                new RestCommandCall(exchange, 0),
                 arguments,
-                new LogCalls.Content(headers(exchange), () -> body(exchange)),
+                new LogAnalysisHandlers.Content(headers(exchange), () -> body(exchange)),
                 reply -> encode(command, reply, exchange),
                 answer -> answer.put(command, exchange));
     }
 
-    private static InputStream body(Exchange exchange) {
-        if (exchange.takes(Route.Body.STREAM)) {
+    private static InputStream body(HttpServerExchange exchange) {
+        if (exchange.takes(HttpRoute.Body.STREAM)) {
             return exchange.body.stream();
         }
-        return exchange.takes(Route.Body.BYTES) ? new WholeBody(exchange.body()) : InputStream.nullInputStream();
+        return exchange.takes(HttpRoute.Body.BYTES) ? new WholeBody(exchange.body()) : InputStream.nullInputStream();
     }
 
-    private static Map<String, String> headers(Exchange exchange) {
+    private static Map<String, String> headers(HttpServerExchange exchange) {
         Map<String, String> headers = new HashMap<>();
         exchange.request()
                 .headers()
                 .forEach((name, value) ->
                         headers.merge(name.toLowerCase(Locale.ROOT), value, (first, next) -> first + ", " + next));
         headers.keySet().removeAll(CREDENTIALS);
-        headers.put(Request.ORIGIN, origin(exchange));
-        headers.put(Request.METHOD, exchange.request().method().name());
+        headers.put(LogCommandRequest.ORIGIN, origin(exchange));
+        headers.put(LogCommandRequest.METHOD, exchange.request().method().name());
         return headers;
     }
 
     /** As the client has named the server; empty if it has not. */
-    static String origin(Exchange exchange) {
+    static String origin(HttpServerExchange exchange) {
         TrustedProxies.Sender sender = exchange.connection.sender();
         Object host =
                 sender == null || sender.host() == null ? exchange.request().authority() : sender.host();
-        return host == null ? "" : LeaderRequests.scheme(exchange) + "://" + host;
+        return host == null ? "" : HttpLeaderForwarder.scheme(exchange) + "://" + host;
     }
 
     /** On the thread of the handler. */
-    private Answer encode(LogCommand command, Reply reply, Exchange exchange) {
+    private Answer encode(LogCommand command, LogCommandReply reply, HttpServerExchange exchange) {
         return switch (reply) {
-            case Reply.Value value -> new Answer(value.status(), Map.of(), calls.text(value));
-            case Reply.Bytes bytes -> {
+            case LogCommandReply.Value value -> new Answer(value.status(), Map.of(), calls.text(value));
+            case LogCommandReply.Bytes bytes -> {
                 byte[] body = new byte[bytes.body().remaining()];
                 bytes.body().duplicate().get(body);
                 yield new Answer(bytes.status(), bytes.headers(), body);
             }
-            case Reply.Stream stream -> {
+            case LogCommandReply.Stream stream -> {
                 Answer head = new Answer(stream.status(), stream.headers(), new byte[0]);
                 if (exchange.isHead()) {
                     yield head;
                 }
-                byte[] rest = new ReplyStream(
+                byte[] rest = new ResponseBodyStream(
                                 exchange, () -> head.put(command, exchange), () -> calls.isStarving(command))
                         .fill(stream.writer());
                 yield new Answer(stream.status(), stream.headers(), rest);

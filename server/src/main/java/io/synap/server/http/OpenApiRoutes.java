@@ -9,28 +9,28 @@ import org.jspecify.annotations.Nullable;
 final class OpenApiRoutes {
     private static final StaticFiles REFERENCE = new StaticFiles("reference", StaticFiles.OWN_FILES_ONLY);
 
-    private @Nullable CompletableFuture<FixedBody> document;
+    private @Nullable CompletableFuture<StaticResponseBody> document;
 
     /** These routes, and those of the document. */
-    List<Route> joinedWith(List<Route> others, String version) {
-        List<Route> all = new ArrayList<>(others);
-        List<Route> own = new ArrayList<>();
+    List<HttpRoute> joinedWith(List<HttpRoute> others, String version) {
+        List<HttpRoute> all = new ArrayList<>(others);
+        List<HttpRoute> own = new ArrayList<>();
         for (String path : List.of("/openapi.json", "/doc")) {
-            own.add(Route.get(path, exchange -> exchange.await(document(all, version), body -> body.answer(exchange)))
+            own.add(HttpRoute.get(path, exchange -> exchange.await(document(all, version), body -> body.answer(exchange)))
                     .command("server.openapi", "This document.")
                     .answersAs("application/vnd.oai.openapi+json")
-                    .heedingConditions());
+                    .withPreconditions());
         }
-        own.forEach(route -> all.addAll(List.of(route, route.at(ShortDialect.PREFIX + route.template()))));
+        own.forEach(route -> all.addAll(List.of(route, route.at(CompatibilityRoutes.PREFIX + route.template()))));
         all.addAll(REFERENCE.routes("/reference", "A page that shows this document, and sends requests."));
-        all.add(REFERENCE.page(ShortDialect.PREFIX + "/reference", "The same as /reference."));
+        all.add(REFERENCE.page(CompatibilityRoutes.PREFIX + "/reference", "The same as /reference."));
         return all;
     }
 
-    private synchronized CompletableFuture<FixedBody> document(List<Route> routes, String version) {
+    private synchronized CompletableFuture<StaticResponseBody> document(List<HttpRoute> routes, String version) {
         if (document == null) {
             document = CompletableFuture.supplyAsync(
-                    () -> new FixedBody(HeaderNames.OPEN_API, OpenApi.document(routes, version)));
+                    () -> new StaticResponseBody(HeaderNames.OPEN_API, OpenApiGenerator.document(routes, version)));
         }
         return document;
     }

@@ -6,8 +6,8 @@ import java.util.List;
 final class PresenceRoutes {
     private PresenceRoutes() {}
 
-    static List<Route> routes() {
-        return List.of(Route.get("/api/v1/presence/{room}")
+    static List<HttpRoute> routes() {
+        return List.of(HttpRoute.get("/api/v1/presence/{room}")
                 .command("presence.list", "List the members of a room in pages.")
                 .query("limit?:integer cursor?:string")
                 .answers("data:array metadata:object"));

@@ -1,8 +1,8 @@
 package io.synap.server.http;
 
 import io.synap.server.profile.Profiler;
-import io.synap.server.value.Fields;
-import io.synap.server.value.Parameters;
+import io.synap.server.value.JsonObjectReader;
+import io.synap.server.value.RequestParameters;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -12,24 +12,24 @@ final class ProfileRoute {
 
     private ProfileRoute() {}
 
-    static Route route() {
-        return Route.post("/api/v1/profile", ProfileRoute::record)
+    static HttpRoute route() {
+        return HttpRoute.post("/api/v1/profile", ProfileRoute::record)
                 .command("server.profile")
                 .query("duration_ms?:integer event?:string collapsed?:boolean")
                 .answers("sampler:string unit:string started_ms:integer duration_ms:integer samples:integer"
                         + " lost_samples:integer weight:integer methods:array flame_graph:string collapsed?:string");
     }
 
-    private static void record(Exchange exchange) {
-        Parameters query = exchange.query();
+    private static void record(HttpServerExchange exchange) {
+        RequestParameters query = exchange.query();
         long millis = query.integer("duration_ms", DURATION_MILLIS);
         if (millis < Profiler.DURATION_MILLIS_MIN || millis > Profiler.DURATION_MILLIS_MAX) {
-            throw Fields.invalid("'duration_ms' must be from " + Profiler.DURATION_MILLIS_MIN + " to "
+            throw JsonObjectReader.invalid("'duration_ms' must be from " + Profiler.DURATION_MILLIS_MIN + " to "
                     + Profiler.DURATION_MILLIS_MAX + " (5 minutes)");
         }
         String event = Objects.requireNonNullElse(query.textOrNull("event"), "cpu");
         Profiler profiler = new Profiler(event, Duration.ofMillis(millis), query.flag("collapsed"));
         exchange.await(profiler.start(), json -> exchange.out().raw(json));
-        exchange.whenGone(profiler::cancel);
+        exchange.onDisconnect(profiler::cancel);
     }
 }

@@ -2,11 +2,11 @@ package io.synap.server.http;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.server.call.Durability;
-import io.synap.server.command.Shape;
-import io.synap.server.value.Fields;
-import io.synap.server.value.NativeText;
-import io.synap.server.value.Parameters;
+import io.synap.server.call.DurabilityRequirement;
+import io.synap.server.command.FieldSchema;
+import io.synap.server.value.JsonObjectReader;
+import io.synap.server.value.NativeByteString;
+import io.synap.server.value.RequestParameters;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -16,7 +16,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The query of a URI. Immutable. A name without a value has an empty one; a name may occur once, unless it ends with {@code []}: then its values are joined by NUL. */
-public final class QueryString implements Parameters {
+public final class QueryString implements RequestParameters {
     /** The parameter of a client that accepts stale reads from a member of a cluster. */
     static final String STALE = "stale";
 
@@ -47,11 +47,11 @@ public final class QueryString implements Parameters {
                 if (name.endsWith("[]")) {
                     values.merge(name, value, (first, next) -> first + '\0' + next);
                 } else if (values.put(name, value) != null) {
-                    throw Fields.invalid("query parameter '" + Fields.shorten(name) + "' occurs twice");
+                    throw JsonObjectReader.invalid("query parameter '" + JsonObjectReader.shorten(name) + "' occurs twice");
                 }
             }
             if (values.size() > PARAMETERS_MAX) {
-                throw Fields.invalid("more than " + PARAMETERS_MAX + " query parameters");
+                throw JsonObjectReader.invalid("more than " + PARAMETERS_MAX + " query parameters");
             }
             from = to + 1;
         }
@@ -70,7 +70,7 @@ public final class QueryString implements Parameters {
         ByteBuffer bytes = ByteBuffer.allocate(spaced.length());
         for (int i = 0; i < spaced.length(); i++) {
             if (spaced.charAt(i) == '%') {
-                bytes.put((byte) NativeText.octet(spaced, i, spaced.length()));
+                bytes.put((byte) NativeByteString.octet(spaced, i, spaced.length()));
                 i += 2;
             } else {
                 bytes.put((byte) spaced.charAt(i));
@@ -79,16 +79,16 @@ public final class QueryString implements Parameters {
         try {
             return StandardCharsets.UTF_8.newDecoder().decode(bytes.flip()).toString();
         } catch (CharacterCodingException wrong) {
-            throw Fields.invalid("a query parameter is not UTF-8");
+            throw JsonObjectReader.invalid("a query parameter is not UTF-8");
         }
     }
 
     /** Refuses parameters that are not part of the shape. */
-    public void check(Shape shape) {
+    public void check(FieldSchema shape) {
         for (String name : values.keySet()) {
-            if (!shape.knows(name) && !Durability.NAMES.contains(name) && !name.equals(STALE)) {
-                throw Fields.invalid(
-                        "unknown query parameter '" + Fields.shorten(name) + "'; known are " + shape.names());
+            if (!shape.knows(name) && !DurabilityRequirement.NAMES.contains(name) && !name.equals(STALE)) {
+                throw JsonObjectReader.invalid(
+                        "unknown query parameter '" + JsonObjectReader.shorten(name) + "'; known are " + shape.names());
             }
         }
     }
@@ -105,10 +105,10 @@ public final class QueryString implements Parameters {
     }
 
     @Override
-    public Fields fields() {
+    public JsonObjectReader fields() {
         ObjectNode object = JsonNodeFactory.instance.objectNode();
         forEach(object::put);
-        return Fields.of(object);
+        return JsonObjectReader.of(object);
     }
 
     public boolean isEmpty() {
@@ -135,7 +135,7 @@ public final class QueryString implements Parameters {
         return switch (value) {
             case "", "true", "1" -> true;
             case "false", "0" -> false;
-            default -> throw Fields.invalid("query parameter '" + name + "' must be true or false");
+            default -> throw JsonObjectReader.invalid("query parameter '" + name + "' must be true or false");
         };
     }
 
@@ -148,12 +148,12 @@ public final class QueryString implements Parameters {
     public long integer(String name) {
         String value = values.get(name);
         if (value == null) {
-            throw Fields.invalid("query parameter '" + name + "' is missing");
+            throw JsonObjectReader.invalid("query parameter '" + name + "' is missing");
         }
         try {
             return Long.parseLong(value);
         } catch (NumberFormatException wrong) {
-            throw Fields.invalid("query parameter '" + name + "' must be an integer of 64 bits");
+            throw JsonObjectReader.invalid("query parameter '" + name + "' must be an integer of 64 bits");
         }
     }
 }

@@ -1,8 +1,8 @@
 package io.synap.server.http;
 
-import io.synap.server.call.queue.QueueFamily;
-import io.synap.server.command.Shape;
-import io.synap.server.queue.MessageField;
+import io.synap.server.call.queue.QueueHandlerRegistry;
+import io.synap.server.command.FieldSchema;
+import io.synap.server.queue.QueueMessageField;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -20,7 +20,7 @@ final class QueueRoutes {
             + " dedup_window_ms?:integer backoff_min_ms?:integer backoff_max_ms?:integer fairness_every?:integer"
             + " dead_letters_max?:integer dead_letter_retention_ms?:integer paused?:boolean"
             + " ack_deadline_secs?:integer default_max_retries?:integer prefetch_limit?:integer";
-    private static final String PUBLISHED = MessageField.SHAPE + " messages?:array";
+    private static final String PUBLISHED = QueueMessageField.SHAPE + " messages?:array";
     private static final String PUBLISH_ANSWER = "message_id?:string duplicate?:boolean messages?:array";
     private static final String FILTER = "reason?:string error?:string died_from_ms?:integer died_before_ms?:integer";
     private static final String CONFIGURED = "name:string created:boolean settings:object";
@@ -31,157 +31,157 @@ final class QueueRoutes {
 
     private QueueRoutes() {}
 
-    static List<Route> of(QueueFamily queues) {
-        List<Route> routes = new ArrayList<>();
+    static List<HttpRoute> of(QueueHandlerRegistry queues) {
+        List<HttpRoute> routes = new ArrayList<>();
         routes.addAll(ofQueues(queues));
         routes.addAll(ofMessages());
         routes.addAll(ofSeveralMessages());
         routes.addAll(ofDeadLetters(queues));
-        routes.addAll(ShortDialect.of(unprefixed(queues)));
+        routes.addAll(CompatibilityRoutes.of(unprefixed(queues)));
         return routes;
     }
 
-    private static List<Route> ofQueues(QueueFamily queues) {
+    private static List<HttpRoute> ofQueues(QueueHandlerRegistry queues) {
         return List.of(
-                Route.get(ALL)
+                HttpRoute.get(ALL)
                         .to(queues.queues()::page)
                         .command("queue.list", "List queues with their statistics in pages.")
                         .query("limit?:integer cursor?:string")
                         .answers("data:array metadata:object"),
-                Route.put(QUEUE)
-                        .taking(Route.Body.JSON)
+                HttpRoute.put(QUEUE)
+                        .taking(HttpRoute.Body.JSON)
                         .to(queues.queues()::configure)
                         .command("queue.create", "Create a queue, or change some of its settings.")
                         .reads(SETTINGS)
                         .answers(CONFIGURED),
-                Route.patch(QUEUE)
+                HttpRoute.patch(QUEUE)
                         .to(queues.queues()::update)
                         .command("queue.create", "Change some settings of a queue that exists.")
                         .reads(SETTINGS)
                         .answers(CONFIGURED),
-                Route.get(QUEUE)
+                HttpRoute.get(QUEUE)
                         .to(queues.queues()::describe)
                         .command("queue.stats", "Return the settings and statistics of a queue.")
                         .answers("name:string settings:object stats:object internal?:boolean"),
-                Route.get(QUEUE + "/stats").command("queue.stats", "Return the statistics of a queue."),
-                Route.delete(QUEUE)
+                HttpRoute.get(QUEUE + "/stats").command("queue.stats", "Return the statistics of a queue."),
+                HttpRoute.delete(QUEUE)
                         .command("queue.delete", "Delete a queue with its messages.")
                         .removing(),
-                Route.post(QUEUE + "/purge")
+                HttpRoute.post(QUEUE + "/purge")
                         .command(
                                 "queue.purge",
                                 "Remove messages: those that wait for delivery, all, or the dead letters.")
                         .reads("scope?:string")
                         .answers(PURGED),
-                Route.post(QUEUE + "/pause")
+                HttpRoute.post(QUEUE + "/pause")
                         .command("queue.pause", "Stop deliveries until the queue is resumed.")
                         .answers(PAUSED),
-                Route.post(QUEUE + "/resume")
+                HttpRoute.post(QUEUE + "/resume")
                         .command("queue.resume", "Resume deliveries.")
                         .answers(PAUSED));
     }
 
-    private static List<Route> ofMessages() {
+    private static List<HttpRoute> ofMessages() {
         return List.of(
-                Route.post(MESSAGES)
+                HttpRoute.post(MESSAGES)
                         .command("queue.publish", "Publish a message, or all of messages or none.")
                         .reads(PUBLISHED)
                         .answers(PUBLISH_ANSWER)
                         .creating(),
-                Route.get(MESSAGES)
+                HttpRoute.get(MESSAGES)
                         .command("queue.messages", "List messages in pages without receiving them, the oldest first.")
                         .query("preview?:boolean limit?:integer cursor?:string")
                         .answers("data:array metadata:object"),
-                Route.get(MESSAGE)
+                HttpRoute.get(MESSAGE)
                         .command("queue.peek", "Return a message in any state without receiving it.")
                         .query("type?:string"),
-                Route.post(QUEUE + "/receive")
+                HttpRoute.post(QUEUE + "/receive")
                         .command("queue.receive", "Receive messages with a lease, and wait for them with wait_ms.")
                         .reads("consumer?:string consumer_id?:string max?:integer lease_ms?:integer"
                                 + " ack_deadline_secs?:integer wait_ms?:integer no_ack?:boolean type?:string")
                         .answers("messages:array"),
-                Route.post(MESSAGE + "/ack")
-                        .reads(Shape.NONE)
+                HttpRoute.post(MESSAGE + "/ack")
+                        .reads(FieldSchema.NONE)
                         .command(
                                 "queue.ack",
                                 "Acknowledge a message by its receipt, or by its ID for the current delivery.")
                         .answers(DONE),
-                Route.post(MESSAGE + "/nack")
+                HttpRoute.post(MESSAGE + "/nack")
                         .command(
                                 "queue.nack", "Return a message to the queue: at once, after a delay, or with backoff.")
                         .reads("delay_ms?:integer backoff?:boolean release?:boolean error?:string requeue?:boolean")
                         .answers(DONE),
-                Route.post(MESSAGE + "/reject")
+                HttpRoute.post(MESSAGE + "/reject")
                         .command("queue.reject", "Turn a message into a dead letter.")
                         .reads("error?:string")
                         .answers(DONE),
-                Route.post(MESSAGE + "/extend")
+                HttpRoute.post(MESSAGE + "/extend")
                         .command("queue.extend", "Set a new lease, which starts now.")
                         .reads("lease_ms?:integer ack_deadline_secs?:integer")
                         .answers(DONE));
     }
 
-    private static List<Route> ofSeveralMessages() {
+    private static List<HttpRoute> ofSeveralMessages() {
         return List.of(
-                Route.post(QUEUE + "/ack")
+                HttpRoute.post(QUEUE + "/ack")
                         .command("queue.ack", "Acknowledge several messages.")
                         .reads("receipts:array")
                         .answers(RESULTS),
-                Route.post(QUEUE + "/nack")
+                HttpRoute.post(QUEUE + "/nack")
                         .command("queue.nack", "Return several messages to the queue.")
                         .reads("receipts:array delay_ms?:integer backoff?:boolean release?:boolean error?:string"
                                 + " requeue?:boolean")
                         .answers(RESULTS),
-                Route.post(QUEUE + "/reject")
+                HttpRoute.post(QUEUE + "/reject")
                         .command("queue.reject", "Turn several messages into dead letters.")
                         .reads("receipts:array error?:string")
                         .answers(RESULTS),
-                Route.post(QUEUE + "/extend")
+                HttpRoute.post(QUEUE + "/extend")
                         .command("queue.extend", "Set new leases, which start now.")
                         .reads("receipts:array lease_ms?:integer ack_deadline_secs?:integer")
                         .answers(RESULTS));
     }
 
-    private static List<Route> ofDeadLetters(QueueFamily queues) {
+    private static List<HttpRoute> ofDeadLetters(QueueHandlerRegistry queues) {
         String letter = DEAD_LETTERS + "/{id}";
         String redrive = DEAD_LETTERS + "/redrive";
         return List.of(
-                Route.get(DEAD_LETTERS)
+                HttpRoute.get(DEAD_LETTERS)
                         .command("queue.dead", "List dead letters in pages, the oldest first.")
                         .query(FILTER + " preview?:boolean limit?:integer cursor?:string")
                         .answers("data:array metadata:object"),
-                Route.delete(DEAD_LETTERS)
+                HttpRoute.delete(DEAD_LETTERS)
                         .to(queues.queues()::purgeDeadLetters)
                         .command("queue.purge", "Remove all dead letters.")
                         .answers(PURGED),
-                Route.get(letter)
+                HttpRoute.get(letter)
                         .command("queue.deadget", "Return a dead letter with its payload and history.")
                         .query("type?:string"),
-                Route.delete(letter)
+                HttpRoute.delete(letter)
                         .to(queues.deadLetters()::removeDeadLetter)
                         .command("queue.remove", "Remove a dead letter.")
                         .removing(),
-                Route.post(redrive)
+                HttpRoute.post(redrive)
                         .command("queue.redrive", "Publish dead letters again: some by ID, or all that match.")
                         .reads("ids?:array " + FILTER + " limit?:integer rate_per_second?:integer"),
-                Route.get(redrive)
+                HttpRoute.get(redrive)
                         .command("queue.redrivestate", "Return the progress of publishing dead letters again.")
                         .answers("active:boolean halted:boolean redriven:integer died_again:integer"),
-                Route.delete(redrive)
+                HttpRoute.delete(redrive)
                         .command("queue.redrivestop", "Stop publishing dead letters again.")
                         .answers("stopped:boolean"));
     }
 
     /** The hivellm/synap-compatible routes. */
-    private static List<Route> unprefixed(QueueFamily queues) {
+    private static List<HttpRoute> unprefixed(QueueHandlerRegistry queues) {
         return List.of(
-                Route.get("/queue/list").command("queue.list", "List the names of queues."),
-                Route.post(SHORT_QUEUE).command("queue.create", "Create a queue, or change its settings."),
-                Route.delete(SHORT_QUEUE).command("queue.delete", "Delete a queue with its messages."),
-                Route.post(SHORT_QUEUE + "/publish")
+                HttpRoute.get("/queue/list").command("queue.list", "List the names of queues."),
+                HttpRoute.post(SHORT_QUEUE).command("queue.create", "Create a queue, or change its settings."),
+                HttpRoute.delete(SHORT_QUEUE).command("queue.delete", "Delete a queue with its messages."),
+                HttpRoute.post(SHORT_QUEUE + "/publish")
                         .command("queue.publish", "Publish a message.")
                         .reads(PUBLISHED),
-                Route.get(SHORT_QUEUE + "/consume/{consumer}")
+                HttpRoute.get(SHORT_QUEUE + "/consume/{consumer}")
                         .to(queues.receive()::consumeFields)
                         .command(
                                 "queue.consume",
@@ -192,18 +192,18 @@ final class QueueRoutes {
                                 + " receipt?:any delivery_count?:any redelivered?:boolean max_deliveries?:any"
                                 + " published_ms?:any lease_deadline_ms?:any")
                         .changing(),
-                Route.post(SHORT_QUEUE + "/ack")
+                HttpRoute.post(SHORT_QUEUE + "/ack")
                         .command("queue.ack", "Acknowledge a message.")
                         .reads("message_id?:string receipt?:string receipts?:array"),
-                Route.post(SHORT_QUEUE + "/nack")
+                HttpRoute.post(SHORT_QUEUE + "/nack")
                         .command(
                                 "queue.nack",
                                 "Return a message to the queue, or with requeue=false turn it into a dead letter.")
                         .reads("message_id?:string receipt?:string receipts?:array requeue?:boolean delay_ms?:integer"
                                 + " backoff?:boolean error?:string"),
-                Route.get(SHORT_QUEUE + "/stats")
+                HttpRoute.get(SHORT_QUEUE + "/stats")
                         .command("queue.stats", "Return the statistics and settings of a queue."),
-                Route.post(SHORT_QUEUE + "/purge")
+                HttpRoute.post(SHORT_QUEUE + "/purge")
                         .command("queue.purge", "Remove the messages that wait for delivery."));
     }
 }

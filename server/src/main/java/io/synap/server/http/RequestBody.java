@@ -1,7 +1,7 @@
 package io.synap.server.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.value.JsonInput;
+import io.synap.server.value.BoundedJsonParser;
 import java.io.InputStream;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -14,17 +14,17 @@ final class RequestBody {
     private int size;
     private @Nullable JsonNode json;
     /** Null if the request has no body. */
-    private @Nullable BodyReader reader;
+    private @Nullable RequestBodyReader reader;
 
-    private @Nullable BodyStream stream;
+    private @Nullable RequestBodyStream stream;
 
-    void arrivesAs(BodyStream parts) {
+    void arrivesAs(RequestBodyStream parts) {
         stream = parts;
     }
 
     /** The body of a route that streams it. */
     InputStream stream() {
-        BodyStream parts = Objects.requireNonNull(stream);
+        RequestBodyStream parts = Objects.requireNonNull(stream);
         parts.open();
         return parts;
     }
@@ -34,7 +34,7 @@ final class RequestBody {
         return stream != null && stream.isArriving();
     }
 
-    void arrives(BodyReader by) {
+    void arrives(RequestBodyReader by) {
         reader = by;
     }
 
@@ -60,7 +60,7 @@ final class RequestBody {
     JsonNode json() {
         JsonNode read = json;
         if (read == null) {
-            read = JsonInput.read(content);
+            read = BoundedJsonParser.read(content);
             json = read;
         }
         return read;

@@ -8,7 +8,7 @@ import io.synap.server.call.CommandHandler;
  * it changes anything.
  */
 public interface RouteHandler {
-    void handle(Exchange exchange);
+    void handle(HttpServerExchange exchange);
 
     /** Executes a command. Its arguments are in the path, the query or the body. */
     static RouteHandler to(CommandHandler handler) {
@@ -21,6 +21,6 @@ public interface RouteHandler {
      * @param first the position of the command's first name among the variable parts of the path
      */
     static RouteHandler to(CommandHandler handler, int first) {
-        return exchange -> handler.handle(new RouteCall(exchange, first));
+        return exchange -> handler.handle(new RestCommandCall(exchange, first));
     }
 }

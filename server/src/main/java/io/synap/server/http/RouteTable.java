@@ -1,8 +1,8 @@
 package io.synap.server.http;
 
-import io.synap.server.call.CallMetrics;
-import io.synap.server.call.CommandLoop;
-import io.synap.server.call.Dialect;
+import io.synap.server.call.CommandMetricsRecorder;
+import io.synap.server.call.CommandExecutor;
+import io.synap.server.call.ApiDialect;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandSpec;
 import io.vertx.core.http.HttpMethod;
@@ -31,11 +31,11 @@ final class RouteTable {
 
     /** A route with the counters of this event loop. */
     record Entry(
-            Route route,
+            HttpRoute route,
             RouteHandler handler,
-            HttpMetrics.RouteCounter counter,
+            HttpMetricsRecorder.RouteCounter counter,
             CommandSpec command,
-            CallMetrics.Counter commandCounter) {}
+            CommandMetricsRecorder.Counter commandCounter) {}
 
     /** The positions of the variable parts in the path that was matched last. */
     static final class Match {
@@ -67,8 +67,8 @@ final class RouteTable {
         }
     }
 
-    RouteTable(List<Route> routes, CommandLoop commands, HttpMetrics metrics) {
-        for (Route route : routes) {
+    RouteTable(List<HttpRoute> routes, CommandExecutor commands, HttpMetricsRecorder metrics) {
+        for (HttpRoute route : routes) {
             add(new Entry(
                     route,
                     route.handler(commands),
@@ -78,13 +78,13 @@ final class RouteTable {
         }
     }
 
-    List<Route> routes() {
+    List<HttpRoute> routes() {
         return entries.stream().map(Entry::route).toList();
     }
 
     private void add(Entry entry) {
-        Route route = entry.route();
-        Node node = route.dialect() == Dialect.REST ? rest : shortcuts;
+        HttpRoute route = entry.route();
+        Node node = route.dialect() == ApiDialect.REST ? rest : shortcuts;
         for (String segment : route.template().substring(1).split("/", -1)) {
             node = segment.startsWith("{") ? variable(node) : literal(node, segment);
         }
@@ -123,9 +123,9 @@ final class RouteTable {
         if (path.equals("/mcp/")) {
             return "/mcp";
         }
-        return path.startsWith(ShortDialect.PREFIX) || !path.startsWith(API + "/")
+        return path.startsWith(CompatibilityRoutes.PREFIX) || !path.startsWith(API + "/")
                 ? path
-                : ShortDialect.PREFIX + path.substring(API.length());
+                : CompatibilityRoutes.PREFIX + path.substring(API.length());
     }
 
     /** Finds the route and stores the positions of its variable parts; null if there is none. */

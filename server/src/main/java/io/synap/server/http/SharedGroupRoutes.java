@@ -14,23 +14,23 @@ final class SharedGroupRoutes {
 
     private SharedGroupRoutes() {}
 
-    static List<Route> all() {
+    static List<HttpRoute> all() {
         return List.of(
-                Route.get(GROUPS).command("stream.groups"),
-                Route.put(GROUP).taking(Route.Body.JSON).command("stream.group_create"),
-                Route.get(GROUP).command("stream.group"),
-                Route.delete(GROUP).removing().command("stream.group_delete"),
-                Route.post(GROUP + "/receive").command("stream.receive"),
-                Route.post(GROUP + "/ack").command("stream.ack"),
-                Route.post(GROUP + "/nack").command("stream.nack"),
-                Route.post(GROUP + "/reject").command("stream.reject"),
-                Route.post(GROUP + "/extend").command("stream.extend"),
-                Route.get(GROUP + "/pending").command("stream.pending"),
-                Route.get(DEAD_LETTERS).command("stream.dead"),
-                Route.get(DEAD_LETTERS + "/{offset}").command("stream.deadget"),
-                Route.post(REDRIVE).command("stream.redrive"),
-                Route.get(REDRIVE).command("stream.redrive_state"),
-                Route.delete(REDRIVE).removing().command("stream.redrive_stop"),
-                Route.post(DEAD_LETTERS + "/purge").command("stream.purge"));
+                HttpRoute.get(GROUPS).command("stream.groups"),
+                HttpRoute.put(GROUP).taking(HttpRoute.Body.JSON).command("stream.group_create"),
+                HttpRoute.get(GROUP).command("stream.group"),
+                HttpRoute.delete(GROUP).removing().command("stream.group_delete"),
+                HttpRoute.post(GROUP + "/receive").command("stream.receive"),
+                HttpRoute.post(GROUP + "/ack").command("stream.ack"),
+                HttpRoute.post(GROUP + "/nack").command("stream.nack"),
+                HttpRoute.post(GROUP + "/reject").command("stream.reject"),
+                HttpRoute.post(GROUP + "/extend").command("stream.extend"),
+                HttpRoute.get(GROUP + "/pending").command("stream.pending"),
+                HttpRoute.get(DEAD_LETTERS).command("stream.dead"),
+                HttpRoute.get(DEAD_LETTERS + "/{offset}").command("stream.deadget"),
+                HttpRoute.post(REDRIVE).command("stream.redrive"),
+                HttpRoute.get(REDRIVE).command("stream.redrive_state"),
+                HttpRoute.delete(REDRIVE).removing().command("stream.redrive_stop"),
+                HttpRoute.post(DEAD_LETTERS + "/purge").command("stream.purge"));
     }
 }

@@ -28,7 +28,7 @@ final class StaticFiles {
     private final String folder;
     private final String policy;
     /** Only files that exist stay here. */
-    private final Map<String, CompletableFuture<FixedBody>> read = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<StaticResponseBody>> read = new ConcurrentHashMap<>();
 
     /**
      * @param folder relative to this class, with the page as {@code index.html}
@@ -40,33 +40,33 @@ final class StaticFiles {
     }
 
     /** The route of the page at this path, and that of its files at {@code /FOLDER/{file}}. */
-    List<Route> routes(String path, String summary) {
+    List<HttpRoute> routes(String path, String summary) {
         return List.of(
                 page(path, summary),
-                Route.get("/" + folder + "/{file}", this::serveNamed)
+                HttpRoute.get("/" + folder + "/{file}", this::serveNamed)
                         .command("server.page", "A file of the page at " + path + ".")
                         .answersAs(TYPES.values().stream().sorted().toArray(String[]::new))
-                        .heedingConditions());
+                        .withPreconditions());
     }
 
-    Route page(String path, String summary) {
-        return Route.get(path, exchange -> serve(exchange, "index.html"))
+    HttpRoute page(String path, String summary) {
+        return HttpRoute.get(path, exchange -> serve(exchange, "index.html"))
                 .command("server.page", summary)
                 .answersAs("text/html")
-                .heedingConditions();
+                .withPreconditions();
     }
 
-    private void serveNamed(Exchange exchange) {
+    private void serveNamed(HttpServerExchange exchange) {
         serve(exchange, exchange.path().substring(exchange.path().lastIndexOf('/') + 1));
     }
 
-    private void serve(Exchange exchange, String name) {
+    private void serve(HttpServerExchange exchange, String name) {
         Matcher parts = NAME.matcher(name);
         if (!parts.matches()) {
             throw missing();
         }
         String type = TYPES.get(parts.group(1)) + "; charset=utf-8";
-        CompletableFuture<FixedBody> content =
+        CompletableFuture<StaticResponseBody> content =
                 read.computeIfAbsent(name, _ -> CompletableFuture.supplyAsync(() -> read(name, type)));
         var _ = content.whenComplete((_, failure) -> {
             if (failure != null) {
@@ -76,12 +76,12 @@ final class StaticFiles {
         exchange.await(content, found -> found.answer(exchange.replyHeader(HeaderNames.CONTENT_POLICY, policy)));
     }
 
-    private FixedBody read(String name, String type) {
+    private StaticResponseBody read(String name, String type) {
         try (InputStream in = StaticFiles.class.getResourceAsStream(folder + "/" + name)) {
             if (in == null) {
                 throw missing();
             }
-            return new FixedBody(type, in.readAllBytes());
+            return new StaticResponseBody(type, in.readAllBytes());
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

@@ -1,8 +1,8 @@
 package io.synap.server.http;
 
-import io.synap.server.call.stream.StreamFamily;
+import io.synap.server.call.stream.StreamHandlerRegistry;
 import io.synap.server.command.CommandCatalogue;
-import io.synap.server.command.Shape;
+import io.synap.server.command.FieldSchema;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,31 +15,31 @@ final class StreamRoutes {
 
     private StreamRoutes() {}
 
-    static List<Route> of(StreamFamily streams) {
-        List<Route> routes = new ArrayList<>(List.of(
-                Route.get("/api/v1/streams").command("stream.rooms"),
-                Route.put(ROOM)
-                        .taking(Route.Body.JSON)
+    static List<HttpRoute> of(StreamHandlerRegistry streams) {
+        List<HttpRoute> routes = new ArrayList<>(List.of(
+                HttpRoute.get("/api/v1/streams").command("stream.rooms"),
+                HttpRoute.put(ROOM)
+                        .taking(HttpRoute.Body.JSON)
                         .command("stream.get_or_create")
                         .describedAsCommand()
                         .answers(CommandCatalogue.get("stream.info").answers())
                         .to(streams::configure),
-                Route.get(ROOM).command("stream.info"),
-                Route.delete(ROOM).removing().command("stream.delete"),
-                Route.post(ROOM + "/trim").command("stream.xtrim"),
-                Route.post(EVENTS)
+                HttpRoute.get(ROOM).command("stream.info"),
+                HttpRoute.delete(ROOM).removing().command("stream.delete"),
+                HttpRoute.post(ROOM + "/trim").command("stream.xtrim"),
+                HttpRoute.post(EVENTS)
                         .creating()
                         .command("stream.publish", "Appends an event, or several in one step.")
-                        .reads(CommandCatalogue.get("stream.publish").takes().and(Shape.of("events?:array")))
+                        .reads(CommandCatalogue.get("stream.publish").takes().and(FieldSchema.of("events?:array")))
                         .answers("id?:string stream_id?:string offset?:integer room:string events?:array")
                         .to(streams::publish),
-                Route.get(EVENTS).command("stream.read"),
-                Route.get(EVENT).command("stream.get"),
-                Route.delete(EVENT).removing().command("stream.xdel"),
-                Route.get("/api/v1/events").command("stream.correlated"),
-                Route.get("/api/v1/events/{id}/descendants").command("stream.descendants")));
+                HttpRoute.get(EVENTS).command("stream.read"),
+                HttpRoute.get(EVENT).command("stream.get"),
+                HttpRoute.delete(EVENT).removing().command("stream.xdel"),
+                HttpRoute.get("/api/v1/events").command("stream.correlated"),
+                HttpRoute.get("/api/v1/events/{id}/descendants").command("stream.descendants")));
         routes.addAll(SharedGroupRoutes.all());
-        routes.addAll(StreamShortRoutes.all());
+        routes.addAll(StreamCompatibilityRoutes.all());
         return routes;
     }
 }

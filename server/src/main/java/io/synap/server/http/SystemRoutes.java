@@ -2,10 +2,10 @@ package io.synap.server.http;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.call.system.Admin;
-import io.synap.server.call.system.SystemCommands;
-import io.synap.server.completion.Requester;
-import io.synap.server.value.JsonOutput;
+import io.synap.server.call.system.ServerAdmin;
+import io.synap.server.call.system.SystemHandlers;
+import io.synap.server.completion.OperationRequester;
+import io.synap.server.value.JsonResultEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,94 +26,94 @@ final class SystemRoutes {
     private static final String DONE = "success:boolean name?:string message:string request_id?:string room?:string";
     private static final StaticFiles CONSOLE = new StaticFiles("console", StaticFiles.OWN_FILES_ONLY);
 
-    private final SystemCommands commands;
-    private final Admin admin;
+    private final SystemHandlers commands;
+    private final ServerAdmin admin;
 
-    SystemRoutes(SystemCommands commands) {
+    SystemRoutes(SystemHandlers commands) {
         this.commands = commands;
         this.admin = commands.admin();
     }
 
-    List<Route> routes() {
-        List<Route> all = new ArrayList<>(CONSOLE.routes("/", "The console."));
-        for (Route route : unprefixed()) {
+    List<HttpRoute> routes() {
+        List<HttpRoute> all = new ArrayList<>(CONSOLE.routes("/", "The console."));
+        for (HttpRoute route : unprefixed()) {
             all.add(route);
             all.add(route.at(PREFIX + route.template()));
         }
-        all.add(Route.get("/ready", this::ready)
+        all.add(HttpRoute.get("/ready", this::ready)
                 .command("server.health", "The same as /health/ready, at the path where clients of Loki ask.")
                 .answers("status:string reason?:string"));
-        all.add(Route.put(PREFIX + "/config/{name}").taking(Route.Body.JSON).command("config.set"));
+        all.add(HttpRoute.put(PREFIX + "/config/{name}").taking(HttpRoute.Body.JSON).command("config.set"));
         all.add(ProfileRoute.route());
-        all.add(Route.get(PREFIX + "/slowlog").command("slowlog.list"));
-        all.add(Route.delete(PREFIX + "/slowlog").command("slowlog.reset"));
-        all.add(Route.get(PREFIX + "/replication").command("replication.info"));
-        all.add(Route.post(PREFIX + "/replication/follow").command("replication.follow"));
-        all.add(Route.post(PREFIX + "/replication/promote").command("replication.promote"));
-        all.add(Route.get(PREFIX + "/cluster").command("cluster.status"));
-        all.add(Route.post(PREFIX + "/cluster/drain").command("cluster.drain"));
-        all.add(Route.post(PREFIX + "/cluster/remove").command("cluster.remove"));
-        all.add(Route.get(PREFIX + "/cluster/groups").command("cluster.groups"));
-        all.add(Route.post(PREFIX + "/cluster/add-group").command("cluster.add_group"));
-        all.add(Route.post(PREFIX + "/cluster/remove-group").command("cluster.remove_group"));
-        all.add(Route.post(PREFIX + "/cluster/move").command("cluster.move"));
-        all.add(Route.post(PREFIX + "/cluster/take-over").command("cluster.take_over"));
+        all.add(HttpRoute.get(PREFIX + "/slowlog").command("slowlog.list"));
+        all.add(HttpRoute.delete(PREFIX + "/slowlog").command("slowlog.reset"));
+        all.add(HttpRoute.get(PREFIX + "/replication").command("replication.info"));
+        all.add(HttpRoute.post(PREFIX + "/replication/follow").command("replication.follow"));
+        all.add(HttpRoute.post(PREFIX + "/replication/promote").command("replication.promote"));
+        all.add(HttpRoute.get(PREFIX + "/cluster").command("cluster.status"));
+        all.add(HttpRoute.post(PREFIX + "/cluster/drain").command("cluster.drain"));
+        all.add(HttpRoute.post(PREFIX + "/cluster/remove").command("cluster.remove"));
+        all.add(HttpRoute.get(PREFIX + "/cluster/groups").command("cluster.groups"));
+        all.add(HttpRoute.post(PREFIX + "/cluster/add-group").command("cluster.add_group"));
+        all.add(HttpRoute.post(PREFIX + "/cluster/remove-group").command("cluster.remove_group"));
+        all.add(HttpRoute.post(PREFIX + "/cluster/move").command("cluster.move"));
+        all.add(HttpRoute.post(PREFIX + "/cluster/take-over").command("cluster.take_over"));
         return all;
     }
 
-    private List<Route> unprefixed() {
+    private List<HttpRoute> unprefixed() {
         return List.of(
-                Route.get("/health", this::health)
+                HttpRoute.get("/health", this::health)
                         .command("server.health", "Whether the server is healthy, with its version.")
                         .answers("status:string service:string version:string uptime_ms:integer ready:boolean"
                                 + " reason?:string"),
-                Route.get("/health/live", this::live)
+                HttpRoute.get("/health/live", this::live)
                         .command("server.health", "Whether the process is running.")
                         .answers("status:string"),
-                Route.get("/health/ready", this::ready)
+                HttpRoute.get("/health/ready", this::ready)
                         .command(
                                 "server.health",
                                 "Whether requests can be served: 200, or 503 with the reason. A full disk is reported"
                                         + " too, at 200.")
                         .answers("status:string reason?:string"),
-                Route.get("/info", RouteHandler.to(commands::info))
+                HttpRoute.get("/info", RouteHandler.to(commands::info))
                         .command("info", "Information about the server, or one section of it.")
                         .query("section?:string"),
-                Route.get("/metrics", this::metrics)
+                HttpRoute.get("/metrics", this::metrics)
                         .command("server.metrics", "Metrics in Prometheus' text format.")
                         .answersAs("text/plain"),
-                Route.post("/snapshot", this::snapshot)
+                HttpRoute.post("/snapshot", this::snapshot)
                         .command(
                                 "server.save",
                                 "Take a snapshot now; answered when it is on disk, or 202 with Prefer: respond-async.")
                         .answers(DONE),
-                Route.post("/backups", this::backup)
+                HttpRoute.post("/backups", this::backup)
                         .command(
                                 "server.backup",
                                 "Back up into the folder backups of the data directory; answered when it is verified,"
                                         + " or 202 with Prefer: respond-async.")
                         .query("name:string")
                         .answers(DONE),
-                Route.get("/config", RouteHandler.to(commands::settings))
+                HttpRoute.get("/config", RouteHandler.to(commands::settings))
                         .command("config.show", "The settings in force, and where they come from.")
                         .answers("settings:array count:integer"),
-                Route.post("/config/reload", RouteHandler.to(commands::reload))
+                HttpRoute.post("/config/reload", RouteHandler.to(commands::reload))
                         .command(
                                 "config.reload",
                                 "Read the configuration file again. The answer lists what has changed; applied is false"
                                         + " for settings that need a restart.")
                         .answers("settings:array count:integer"),
-                Route.get("/clients", RouteHandler.to(commands::clients))
+                HttpRoute.get("/clients", RouteHandler.to(commands::clients))
                         .command("client.list", "The connections of all transports.")
                         .answers("clients:array count:integer"),
-                Route.delete("/clients/{id}", RouteHandler.to(commands::disconnect))
+                HttpRoute.delete("/clients/{id}", RouteHandler.to(commands::disconnect))
                         .command("client.kill", "Disconnect the client of any transport that has this id in the list.")
                         .answers("disconnected:boolean"));
     }
 
-    private void health(Exchange exchange) {
-        Admin.Readiness readiness = admin.readiness();
-        JsonOutput out = exchange.out()
+    private void health(HttpServerExchange exchange) {
+        ServerAdmin.Readiness readiness = admin.readiness();
+        JsonResultEncoder out = exchange.out()
                 .beginObject()
                 .name("status")
                 .text("healthy")
@@ -129,19 +129,19 @@ final class SystemRoutes {
         out.endObject();
     }
 
-    private static void reason(JsonOutput out, Admin.Readiness readiness) {
+    private static void reason(JsonResultEncoder out, ServerAdmin.Readiness readiness) {
         if (!readiness.reason().isEmpty()) {
             out.name("reason").text(readiness.reason());
         }
     }
 
-    private void live(Exchange exchange) {
+    private void live(HttpServerExchange exchange) {
         exchange.out().beginObject().name("status").text("live").endObject();
     }
 
-    private void ready(Exchange exchange) {
-        Admin.Readiness readiness = admin.readiness();
-        JsonOutput out = exchange.out().beginObject().name("status");
+    private void ready(HttpServerExchange exchange) {
+        ServerAdmin.Readiness readiness = admin.readiness();
+        JsonResultEncoder out = exchange.out().beginObject().name("status");
         if (!readiness.ready()) {
             exchange.status(503);
         }
@@ -150,7 +150,7 @@ final class SystemRoutes {
         out.endObject();
     }
 
-    private void metrics(Exchange exchange) {
+    private void metrics(HttpServerExchange exchange) {
         String accept = exchange.header(HeaderNames.ACCEPT);
         exchange.await(admin.scrape(accept == null ? "" : accept), page -> {
             exchange.contentType(page.contentType());
@@ -158,11 +158,11 @@ final class SystemRoutes {
         });
     }
 
-    private void snapshot(Exchange exchange) {
+    private void snapshot(HttpServerExchange exchange) {
         run(exchange, null, by -> admin.snapshotNow(by).thenApply(done -> "Snapshot taken"));
     }
 
-    private void backup(Exchange exchange) {
+    private void backup(HttpServerExchange exchange) {
         String name = exchange.query().textOrNull("name");
         if (name == null) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "query parameter 'name' is missing");
@@ -172,34 +172,34 @@ final class SystemRoutes {
 
     /** Executes a long operation. The answer is sent at its end, or immediately if the client prefers that. */
     private static void run(
-            Exchange exchange, @Nullable String name, Function<Requester, CompletionStage<String>> operation) {
-        Requester by = exchange.requester();
+            HttpServerExchange exchange, @Nullable String name, Function<OperationRequester, CompletionStage<String>> operation) {
+        OperationRequester by = exchange.requester();
         if (!prefersAsync(exchange)) {
             exchange.await(operation.apply(by), report -> {
                 succeeded(exchange, name).name("message").text(report).endObject();
             });
             return;
         }
-        Requester named = by.or(exchange.requestId());
+        OperationRequester named = by.or(exchange.requestId());
         CompletableFuture<String> running = operation.apply(named).toCompletableFuture();
         if (running.isCompletedExceptionally()) {
             exchange.await(running, report -> {});
             return;
         }
         exchange.status(202).replyHeader(HeaderNames.PREFERENCE_APPLIED, RESPOND_ASYNC);
-        JsonOutput out = succeeded(exchange, name);
+        JsonResultEncoder out = succeeded(exchange, name);
         out.name("message").text("started; completion is published to the room");
         out.name("request_id").text(named.requestId());
-        out.name("room").text(Requester.requestRoom(named.requestId())).endObject();
+        out.name("room").text(OperationRequester.requestRoom(named.requestId())).endObject();
     }
 
     /** Starts an answer, with the name of what was created if it has one. */
-    private static JsonOutput succeeded(Exchange exchange, @Nullable String name) {
-        JsonOutput out = exchange.out().beginObject().name("success").flag(true);
+    private static JsonResultEncoder succeeded(HttpServerExchange exchange, @Nullable String name) {
+        JsonResultEncoder out = exchange.out().beginObject().name("success").flag(true);
         return name == null ? out : out.name("name").text(name);
     }
 
-    private static boolean prefersAsync(Exchange exchange) {
+    private static boolean prefersAsync(HttpServerExchange exchange) {
         String prefer = exchange.header(HeaderNames.PREFER);
         return prefer != null
                 && Stream.of(prefer.split(",", -1))

@@ -1,7 +1,7 @@
 package io.synap.server.http;
 
 import io.synap.server.call.CommandRegistry;
-import io.synap.server.call.topic.TopicFamily;
+import io.synap.server.call.topic.TopicHandlerRegistry;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,26 +12,26 @@ final class TopicRoutes {
 
     private TopicRoutes() {}
 
-    static List<Route> of(TopicFamily topics, CommandRegistry commands) {
-        List<Route> rest = new ArrayList<>(List.of(
-                Route.get(TOPICS)
+    static List<HttpRoute> of(TopicHandlerRegistry topics, CommandRegistry commands) {
+        List<HttpRoute> rest = new ArrayList<>(List.of(
+                HttpRoute.get(TOPICS)
                         .to(topics::topics)
                         .command("topic.list", "Lists topics with their number of partitions.")
                         .query("limit?:integer cursor?:string")
                         .answers("data:array metadata:object"),
-                Route.post(TOPIC).creating().command("topic.create"),
-                Route.get(TOPIC).command("topic.stats"),
-                Route.delete(TOPIC).removing().command("topic.delete"),
-                Route.post(TOPIC + "/events")
+                HttpRoute.post(TOPIC).creating().command("topic.create"),
+                HttpRoute.get(TOPIC).command("topic.stats"),
+                HttpRoute.delete(TOPIC).removing().command("topic.delete"),
+                HttpRoute.post(TOPIC + "/events")
                         .creating()
                         .command("topic.publish")
                         .describedAsCommand()
                         .to(topics::publish),
-                Route.get(TOPIC + "/partitions/{partition}/events")
+                HttpRoute.get(TOPIC + "/partitions/{partition}/events")
                         .command("topic.consume")
                         .describedAsCommand()
                         .to(topics::consume)));
         rest.addAll(ConsumerGroupRoutes.of(topics, commands));
-        return ShortDialect.behind(rest, TopicShortRoutes.all());
+        return CompatibilityRoutes.behind(rest, TopicCompatibilityRoutes.all());
     }
 }

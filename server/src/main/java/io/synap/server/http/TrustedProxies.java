@@ -3,7 +3,7 @@ package io.synap.server.http;
 import io.netty.util.NetUtil;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.security.Network;
+import io.synap.server.security.CidrRange;
 import io.vertx.core.MultiMap;
 import io.vertx.core.net.SocketAddress;
 import java.net.InetAddress;
@@ -35,11 +35,11 @@ public final class TrustedProxies {
             @Nullable String scheme,
             @Nullable String host) {}
 
-    private final List<Network> networks;
+    private final List<CidrRange> networks;
 
     /** @param networks IP addresses, and networks such as 10.0.0.0/8 */
     public TrustedProxies(List<String> networks) {
-        this.networks = networks.stream().map(Network::of).toList();
+        this.networks = networks.stream().map(CidrRange::of).toList();
     }
 
     /** Parses an IP address, also in brackets, without asking DNS; null if the text is something else. */

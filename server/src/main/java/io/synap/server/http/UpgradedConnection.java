@@ -1,15 +1,15 @@
 package io.synap.server.http;
 
-import io.synap.server.call.system.ListedConnection;
+import io.synap.server.call.system.ClientListEntry;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** A connection in the client list that has switched from HTTP to WebSocket. Thread-safe. */
-public interface UpgradedConnection extends ListedConnection {
+public interface UpgradedConnection extends ClientListEntry {
     long NANOS_PER_SECOND = 1_000_000_000;
 
     /** The upgrade, which knows the client. */
-    Upgrade upgrade();
+    ProtocolUpgrade upgrade();
 
     @Override
     default long id() {

@@ -1,6 +1,6 @@
 /**
  * HTTP: routes, requests and replies, all on the event loop that reads the request. Begin with
- * {@link io.synap.server.http.HttpEdge}, then {@code HttpRequestDispatcher}.
+ * {@link io.synap.server.http.HttpApiServer}, then {@code HttpRequestDispatcher}.
  */
 @NullMarked
 package io.synap.server.http;

@@ -1,18 +1,18 @@
 package io.synap.server.lifecycle;
 
 import io.synap.protocol.text.FilePaths;
-import io.synap.replication.shipping.Secret;
-import io.synap.server.account.Accounts;
-import io.synap.server.account.NodeAccounts;
+import io.synap.replication.shipping.ReplicationSecret;
+import io.synap.server.account.AccountAuthenticator;
+import io.synap.server.account.RecordAccountStore;
 import io.synap.server.account.SecretFile;
-import io.synap.server.account.Tokens;
+import io.synap.server.account.JwtCodec;
 import io.synap.server.audit.RoomAuditLog;
 import io.synap.server.config.AuthConfig;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.PersistenceConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.node.Node;
-import io.synap.server.node.Role;
+import io.synap.server.node.DataNode;
+import io.synap.server.node.ReplicationRole;
 import io.synap.server.security.AuditLog;
 import io.synap.server.telemetry.Telemetry;
 import java.io.IOException;
@@ -40,7 +40,7 @@ final class AccountWiring {
     private AccountWiring() {}
 
     /** Starts the audit log with its metric. */
-    static RoomAuditLog audit(AuthConfig auth, Node node, Telemetry telemetry) {
+    static RoomAuditLog audit(AuthConfig auth, DataNode node, Telemetry telemetry) {
         RoomAuditLog audit = new RoomAuditLog(node, auth.auditRoom(), auth.auditEventsMax(), AUDIT_REPEAT_MILLIS);
         telemetry.add(families -> families.counter(
                 "audit_events_lost_total",
@@ -50,12 +50,12 @@ final class AccountWiring {
     }
 
     /** @throws IOException if a secret cannot be read, or is too short */
-    static Accounts open(SynapConfig config, Node node, AuditLog audit, Clock clock) throws IOException {
+    static AccountAuthenticator open(SynapConfig config, DataNode node, AuditLog audit, Clock clock) throws IOException {
         SecureRandom random = new SecureRandom();
         AuthConfig auth = config.auth();
-        Accounts accounts = new Accounts(
-                new NodeAccounts(node),
-                new Tokens(tokenSecret(config, random), auth.tokenSeconds(), auth.tokenSecondsMax(), clock),
+        AccountAuthenticator accounts = new AccountAuthenticator(
+                new RecordAccountStore(node),
+                new JwtCodec(tokenSecret(config, random), auth.tokenSeconds(), auth.tokenSecondsMax(), clock),
                 adminKey(auth),
                 config.isLoopbackOnly(),
                 audit,
@@ -64,7 +64,7 @@ final class AccountWiring {
                 random);
         accounts.guardBy(config.realtime().readNamespaces());
         // A replica receives its accounts later, and lets nobody in before.
-        boolean isPrimary = node.role() == Role.PRIMARY;
+        boolean isPrimary = node.role() == ReplicationRole.PRIMARY;
         if (isPrimary && auth.enabled() && !config.isLoopbackOnly() && !accounts.exist()) {
             accounts.close();
             throw new ConfigException(List.of(NOBODY));
@@ -75,24 +75,24 @@ final class AccountWiring {
     /** Reads the files with secrets that the configuration names. */
     static void check(SynapConfig config) throws IOException {
         AuthConfig auth = config.auth();
-        var _ = RealtimeWiring.secret(config.realtime());
+        var _ = HookWiring.secret(config.realtime());
         var _ = adminKey(auth);
         if (auth.tokenSecretFile().isPresent()) {
-            var _ = SecretFile.read(FilePaths.of(auth.tokenSecretFile().get()), Tokens.SECRET_CHARS_MIN);
+            var _ = SecretFile.read(FilePaths.of(auth.tokenSecretFile().get()), JwtCodec.SECRET_CHARS_MIN);
         }
     }
 
     private static Optional<String> adminKey(AuthConfig auth) throws IOException {
         Optional<String> file = auth.adminKeyFile();
         String key = file.isPresent()
-                ? SecretFile.read(FilePaths.of(file.get()), Accounts.ADMIN_KEY_CHARS_MIN)
+                ? SecretFile.read(FilePaths.of(file.get()), AccountAuthenticator.ADMIN_KEY_CHARS_MIN)
                 : System.getenv(AuthConfig.ADMIN_KEY_VARIABLE);
         // No header can carry white space around a key.
         return key == null
                 ? Optional.empty()
                 : Optional.of(SecretFile.checked(
                         key.strip(),
-                        Accounts.ADMIN_KEY_CHARS_MIN,
+                        AccountAuthenticator.ADMIN_KEY_CHARS_MIN,
                         file.orElse("the variable " + AuthConfig.ADMIN_KEY_VARIABLE)));
     }
 
@@ -107,15 +107,15 @@ final class AccountWiring {
         Optional<String> file = config.auth().tokenSecretFile();
         PersistenceConfig data = config.persistence();
         if (file.isPresent()) {
-            return SecretFile.read(FilePaths.of(file.get()), Tokens.SECRET_CHARS_MIN);
+            return SecretFile.read(FilePaths.of(file.get()), JwtCodec.SECRET_CHARS_MIN);
         }
         if (config.cluster().enabled() && ReplicationWiring.hasSecret(config.replication())) {
             // Each member accepts the tokens of the others.
-            Secret shared = ReplicationWiring.secret(config.replication());
+            ReplicationSecret shared = ReplicationWiring.secret(config.replication());
             return HexFormat.of().formatHex(shared.proof("tokens", new byte[0], new byte[0]));
         }
         return data.enabled()
-                ? SecretFile.readOrCreate(data.dir().resolve(TOKEN_SECRET), Tokens.SECRET_CHARS_MIN, random)
+                ? SecretFile.readOrCreate(data.dir().resolve(TOKEN_SECRET), JwtCodec.SECRET_CHARS_MIN, random)
                 : SecretFile.random(random);
     }
 }

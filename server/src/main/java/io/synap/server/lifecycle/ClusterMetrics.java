@@ -1,17 +1,17 @@
 package io.synap.server.lifecycle;
 
-import io.synap.protocol.Slots;
-import io.synap.protocol.state.Placement;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.state.ShardPlacement;
 import io.synap.replication.consensus.ClusterStatus;
-import io.synap.server.cluster.Membership;
-import io.synap.server.node.Node;
+import io.synap.server.cluster.ClusterMembership;
+import io.synap.server.node.DataNode;
 import io.synap.server.telemetry.MetricFamilies;
 import io.synap.server.telemetry.MetricSource;
 import java.util.Locale;
 import java.util.stream.IntStream;
 
 /** Metrics of the cluster, as far as this member knows it without asking others. Stateless. */
-record ClusterMetrics(Membership membership, Node node) implements MetricSource {
+record ClusterMetrics(ClusterMembership membership, DataNode node) implements MetricSource {
     /** Every member has this metric, also before it takes part. */
     static void leaderKnown(MetricFamilies families, boolean known) {
         families.gauge(
@@ -22,8 +22,8 @@ record ClusterMetrics(Membership membership, Node node) implements MetricSource 
 
     private void collectGroups(MetricFamilies families) {
         families.gauge("cluster_shards", "Shards by their state on this member.", points -> {
-            for (Placement.State state : Placement.State.values()) {
-                long count = IntStream.range(0, Slots.SHARDS)
+            for (ShardPlacement.State state : ShardPlacement.State.values()) {
+                long count = IntStream.range(0, HashSlots.SHARDS)
                         .filter(shard -> node.engine().shard(shard).placement().state() == state)
                         .count();
                 points.add(count, "state", state.name().toLowerCase(Locale.ROOT));
@@ -60,26 +60,26 @@ record ClusterMetrics(Membership membership, Node node) implements MetricSource 
             return;
         }
         families.gauge("cluster_member_answers", "Whether a member answers the leader, which reports this.", points -> {
-            for (ClusterStatus.State each : status.members()) {
-                points.add(each.answers() ? 1 : 0, "member", each.member().name());
+            for (ClusterStatus.MemberProgress each : status.members()) {
+                points.add(each.reachable() ? 1 : 0, "member", each.member().name());
             }
         });
         families.counter(
                 "cluster_differences_total",
                 "How often a member has told the leader, which reports this, that its data differs.",
                 points -> {
-                    for (ClusterStatus.State each : status.members()) {
+                    for (ClusterStatus.MemberProgress each : status.members()) {
                         String name = each.member().name();
-                        points.add(membership.differences().getOrDefault(name, 0L), "member", name);
+                        points.add(membership.divergenceReports().getOrDefault(name, 0L), "member", name);
                     }
                 });
         families.gauge(
                 "cluster_entries_behind",
                 "Entries that were agreed on, and that a member has not confirmed to the leader, which reports this.",
                 points -> {
-                    for (ClusterStatus.State each : status.members()) {
-                        if (each.behind() >= 0) {
-                            points.add(each.behind(), "member", each.member().name());
+                    for (ClusterStatus.MemberProgress each : status.members()) {
+                        if (each.lag() >= 0) {
+                            points.add(each.lag(), "member", each.member().name());
                         }
                     }
                 });

@@ -1,21 +1,21 @@
 package io.synap.server.lifecycle;
 
-import io.synap.replication.consensus.Group;
-import io.synap.replication.consensus.Member;
-import io.synap.replication.consensus.MemberFolder;
-import io.synap.replication.consensus.Setup;
-import io.synap.replication.log.AgreedLog;
+import io.synap.replication.consensus.RaftGroupClient;
+import io.synap.replication.consensus.ClusterMember;
+import io.synap.replication.consensus.MemberDirectoryRepair;
+import io.synap.replication.consensus.MemberCapabilities;
+import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.shipping.ClientPorts;
-import io.synap.replication.shipping.Secret;
-import io.synap.server.cluster.MemberCopy;
-import io.synap.server.cluster.Membership;
+import io.synap.replication.shipping.ReplicationSecret;
+import io.synap.server.cluster.MemberFullSync;
+import io.synap.server.cluster.ClusterMembership;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.node.FeatureLevel;
-import io.synap.server.node.Node;
-import io.synap.server.replica.Replication;
-import io.synap.server.shards.GroupOffice;
+import io.synap.server.node.DataNode;
+import io.synap.server.replica.ReplicationService;
+import io.synap.server.shards.GroupRpcServer;
 import io.synap.server.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -39,13 +39,13 @@ public final class ClusterWiring {
         /** Returns what ends the membership. */
         AutoCloseable join(
                 SynapConfig config,
-                Group group,
-                Storage storage,
-                Replication copies,
+                RaftGroupClient group,
+                NodeStorage storage,
+                ReplicationService copies,
                 Telemetry telemetry,
                 Supplier<ClientPorts> ports,
                 Runnable restart,
-                GroupWiring features)
+                ShardGroupWiring features)
                 throws IOException;
     }
 
@@ -56,7 +56,7 @@ public final class ClusterWiring {
 
     /** The role of a member, {@code leader} or {@code follower}; empty while it knows no leader. */
     public static String role(SynapServer member) {
-        Node node = member.storage().node();
+        DataNode node = member.storage().node();
         if (!node.isBehindLeader()) {
             return "leader";
         }
@@ -68,67 +68,67 @@ public final class ClusterWiring {
      *
      * @throws ConfigException if the list of members is wrong
      */
-    static @Nullable Group group(SynapConfig config) {
+    static @Nullable RaftGroupClient group(SynapConfig config) {
         if (!config.cluster().enabled()) {
             return null;
         }
         String self = config.cluster().node();
-        List<Member> members =
-                config.cluster().nodes().stream().map(Member::parse).toList();
+        List<ClusterMember> members =
+                config.cluster().nodes().stream().map(ClusterMember::parse).toList();
         if (members.stream().noneMatch(each -> each.name().equals(self))) {
             throw new ConfigException(List.of(
                     "cluster.nodes: no member has the name " + self + ", which is that of cluster.node; add it"));
         }
-        if (members.stream().map(Member::name).distinct().count() < members.size()
-                || members.stream().map(Member::address).distinct().count() < members.size()) {
+        if (members.stream().map(ClusterMember::name).distinct().count() < members.size()
+                || members.stream().map(ClusterMember::address).distinct().count() < members.size()) {
             throw new ConfigException(
                     List.of("cluster.nodes: two members have the same name or address; give each its own"));
         }
-        return new Group(members, config.tls().ofMembers());
+        return new RaftGroupClient(members, config.tls().ofMembers());
     }
 
     /** Returns what ends the membership. */
     static AutoCloseable join(
             SynapConfig config,
-            Group group,
-            Storage storage,
-            Replication copies,
+            RaftGroupClient group,
+            NodeStorage storage,
+            ReplicationService copies,
             Telemetry telemetry,
             Supplier<ClientPorts> ports,
             Runnable restart,
-            GroupWiring features)
+            ShardGroupWiring features)
             throws IOException {
         Map<String, String> limits = limits(config);
-        AgreedLog agreed = storage.agreed();
-        if (agreed == null) {
-            MemberCopy copy = new MemberCopy(
+        ReplicatedLog replicatedLog = storage.replicatedLog();
+        if (replicatedLog == null) {
+            MemberFullSync copy = new MemberFullSync(
                     config.cluster(),
                     group,
                     storage.node(),
                     storage,
                     () -> setup(storage.node(), limits),
                     ports.get(),
-                    copies::sourcePass,
+                    copies::sourceToken,
                     restart);
             copy.start();
             // It copies the data of a member that has a leader.
             telemetry.add(families -> ClusterMetrics.leaderKnown(families, copies.isConnected()));
-            GroupOffice rpc = GroupOffice.ofSpare(
+            GroupRpcServer rpc = GroupRpcServer.ofSpare(
                     storage.node(),
                     group,
                     Objects.requireNonNull(storage.source()).log());
-            features.shareState(rpc.questions());
+            features.shareState(rpc.rpcs());
             return () -> {
                 copy.close();
                 rpc.close();
             };
         }
-        Membership membership = new Membership(new Membership.Parts(
+        ClusterMembership membership = new ClusterMembership(new ClusterMembership.Dependencies(
                 config.cluster(),
                 group,
                 storage.node(),
                 storage,
-                agreed,
+                replicatedLog,
                 () -> setup(storage.node(), limits),
                 ports,
                 copies,
@@ -139,11 +139,11 @@ public final class ClusterWiring {
         return membership;
     }
 
-    /** Returns whether a member whose start has failed can start again, see {@link MemberFolder#repair}. */
+    /** Returns whether a member whose start has failed can start again, see {@link MemberDirectoryRepair#repair}. */
     static boolean repair(SynapConfig config, Throwable failure, Clock clock) throws IOException {
-        Group group = group(config);
+        RaftGroupClient group = group(config);
         return group != null
-                && MemberFolder.repair(
+                && MemberDirectoryRepair.repair(
                         group, config.cluster().node(), config.persistence().dir(), failure, clock);
     }
 
@@ -154,13 +154,13 @@ public final class ClusterWiring {
                         .collect(Collectors.toMap(LiveSettings.Shown::name, LiveSettings.Shown::value));
     }
 
-    private static Setup setup(Node node, Map<String, String> limits) {
+    private static MemberCapabilities setup(DataNode node, Map<String, String> limits) {
         Map<String, String> present = new TreeMap<>(limits);
         // It can change while the server runs, and its default is a percentage.
-        present.put("memory.max", (node.budget().maxBytes() >> 20) + Setup.MEGABYTES);
+        present.put("memory.max", (node.budget().maxBytes() >> 20) + MemberCapabilities.MEGABYTES);
         present.put("memory.policy", node.budget().policy().toString());
-        return new Setup(
-                Version.current(), FeatureLevel.MAX, node.featureLevel().get(), present);
+        return new MemberCapabilities(
+                ServerVersion.current(), FeatureLevel.MAX, node.featureLevel().get(), present);
     }
 
     /**
@@ -168,7 +168,7 @@ public final class ClusterWiring {
      * them.
      */
     static RandomGenerator random(SynapConfig config) throws IOException {
-        Secret secret = ReplicationWiring.secret(config.replication());
+        ReplicationSecret secret = ReplicationWiring.secret(config.replication());
         byte[] known = String.join(",", config.cluster().nodes()).getBytes(StandardCharsets.UTF_8);
         return new SplittableRandom(
                 ByteBuffer.wrap(secret.proof("hash seed", known, new byte[0])).getLong());

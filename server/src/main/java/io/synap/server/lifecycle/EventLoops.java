@@ -35,8 +35,8 @@ final class EventLoops {
      *
      * @throws IOException if it allows no clients
      */
-    static void ensureRoom(SynapConfig config) throws IOException {
-        var _ = room(config, (long) config.server().eventLoopCount() * FILES_EACH);
+    static void ensureCapacity(SynapConfig config) throws IOException {
+        var _ = clientCapacity(config, (long) config.server().eventLoopCount() * FILES_EACH);
         DirectMemory direct = DirectMemory.of(config);
         if (direct.hasTooManyLoops()) {
             LOG.warn(
@@ -78,8 +78,8 @@ final class EventLoops {
      *
      * @throws IOException if they allow none
      */
-    static void makeRoom(SynapConfig config) throws IOException {
-        int room = room(config, 0);
+    static void limitClients(SynapConfig config) throws IOException {
+        int room = clientCapacity(config, 0);
         if (clients(config) > room) {
             // The transports share the capacity, so it is only too small if one of them can never have its maximum.
             LOG.atLevel(Math.max(httpClients(config), respClients(config)) > room ? Level.WARN : Level.INFO)
@@ -96,7 +96,7 @@ final class EventLoops {
      *
      * @param files what else will be opened
      */
-    private static int room(SynapConfig config, long files) throws IOException {
+    private static int clientCapacity(SynapConfig config, long files) throws IOException {
         long segments =
                 Math.min(SEGMENTS_MAX, WRITTEN_BYTES / config.persistence().segmentBytes());
         int member = config.cluster().enabled() ? MEMBER_FILES : 0;

@@ -1,64 +1,64 @@
 package io.synap.server.lifecycle;
 
-import io.synap.analysis.store.LogSettings;
+import io.synap.analysis.store.LogAnalysisSettings;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.NameText;
-import io.synap.replication.Persistence;
-import io.synap.replication.consensus.Group;
-import io.synap.replication.log.LogRoom;
+import io.synap.protocol.operation.NameFormatter;
+import io.synap.replication.NodePersistence;
+import io.synap.replication.consensus.RaftGroupClient;
+import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.OperationLog;
-import io.synap.server.account.Accounts;
-import io.synap.server.call.CallLimits;
-import io.synap.server.call.collection.CollectionFamily;
-import io.synap.server.call.logs.LogService;
-import io.synap.server.call.stream.LiveRooms;
-import io.synap.server.call.system.Admin;
-import io.synap.server.call.system.HttpClients;
+import io.synap.server.account.AccountAuthenticator;
+import io.synap.server.call.CommandLimits;
+import io.synap.server.call.collection.CollectionHandlerRegistry;
+import io.synap.server.call.logs.LogAnalysisService;
+import io.synap.server.call.stream.RoomSubscriptionContext;
+import io.synap.server.call.system.ServerAdmin;
+import io.synap.server.call.system.HttpConnectionRegistry;
 import io.synap.server.cluster.ClusterAdmin;
 import io.synap.server.command.AccessControl;
-import io.synap.server.completion.Completions;
-import io.synap.server.completion.Requester;
+import io.synap.server.completion.CompletionPublisher;
+import io.synap.server.completion.OperationRequester;
 import io.synap.server.config.DirectMemory;
 import io.synap.server.config.HttpConfig;
 import io.synap.server.config.SseConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.config.WebSocketConfig;
-import io.synap.server.family.Services;
+import io.synap.server.family.CommandServices;
 import io.synap.server.feed.ChangeFeed;
-import io.synap.server.http.HttpEdge;
+import io.synap.server.http.HttpApiServer;
 import io.synap.server.http.HttpLimits;
-import io.synap.server.http.HttpMetrics;
-import io.synap.server.http.LiveTransport;
+import io.synap.server.http.HttpMetricsRecorder;
+import io.synap.server.http.SubscriptionTransport;
 import io.synap.server.http.OriginGuard;
 import io.synap.server.http.TrustedProxies;
-import io.synap.server.logging.RequestIds;
+import io.synap.server.logging.RequestIdGenerator;
 import io.synap.server.mcp.McpRoutes;
-import io.synap.server.mcp.ToolSettings;
-import io.synap.server.mcp.ToolWaits;
-import io.synap.server.node.BufferBudget;
-import io.synap.server.node.Leadership;
-import io.synap.server.node.Role;
+import io.synap.server.mcp.McpSettings;
+import io.synap.server.mcp.McpLongPollRegistry;
+import io.synap.server.node.ConnectionBufferBudget;
+import io.synap.server.node.LeaderTracker;
+import io.synap.server.node.ReplicationRole;
 import io.synap.server.performance.PerformanceMonitor;
-import io.synap.server.pubsub.PubSub;
+import io.synap.server.pubsub.PubSubService;
 import io.synap.server.replica.ReplicationAdmin;
-import io.synap.server.resp.ConnectedClient;
+import io.synap.server.resp.RespClientIdentity;
 import io.synap.server.resp.RespServer;
 import io.synap.server.sse.SseLimits;
-import io.synap.server.sse.SseMetrics;
+import io.synap.server.sse.SseMetricsRecorder;
 import io.synap.server.sse.SseRoutes;
 import io.synap.server.telemetry.HttpRouteMetrics;
-import io.synap.server.telemetry.KvCommand;
-import io.synap.server.telemetry.KvOutcome;
-import io.synap.server.telemetry.SseCounts;
+import io.synap.server.telemetry.KvOperationLabel;
+import io.synap.server.telemetry.KvStatusLabel;
+import io.synap.server.telemetry.SseStreamMetrics;
 import io.synap.server.telemetry.Telemetry;
-import io.synap.server.telemetry.TextFormat;
+import io.synap.server.telemetry.ExpositionFormat;
 import io.synap.server.tls.ListenerTls;
 import io.synap.server.tls.PeerTls;
 import io.synap.server.topic.TopicLimits;
 import io.synap.server.tracing.Tracing;
 import io.synap.server.websocket.WebSocketSettings;
-import io.synap.server.websocket.WebSockets;
+import io.synap.server.websocket.WebSocketEndpoint;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -77,31 +77,31 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates the settings of the HTTP server, and provides what its routes need from the rest of the server. Thread-safe.
  */
-final class HttpWiring implements Admin {
+final class HttpWiring implements ServerAdmin {
     private static final String RUNBOOK =
             "; start a majority of the members, or if it is lost, see docs/operations/lost-majority.md";
     private static final List<String> SECTIONS = List.of("server", "memory", "persistence", "stats", "keyspace");
 
     private final SynapConfig config;
-    private final Storage storage;
-    private final Operations operations;
+    private final NodeStorage storage;
+    private final AdminOperations operations;
     private final Telemetry telemetry;
     private final ChangeFeed changes;
-    private final PubSub pubSub;
+    private final PubSubService pubSub;
     private final RespServer resp;
     private final ReplicationAdmin replication;
     private final @Nullable ClusterAdmin cluster;
 
     HttpWiring(
             SynapConfig config,
-            Storage storage,
-            Operations operations,
+            NodeStorage storage,
+            AdminOperations operations,
             Telemetry telemetry,
             ChangeFeed changes,
-            PubSub pubSub,
+            PubSubService pubSub,
             RespServer resp,
             ReplicationAdmin replication,
-            @Nullable Group group) {
+            @Nullable RaftGroupClient group) {
         this.replication = replication;
         this.cluster =
                 group == null ? null : new ClusterAdmin(group, config.cluster().node(), storage.node());
@@ -115,22 +115,22 @@ final class HttpWiring implements Admin {
     }
 
     /** What commands use, on every transport. */
-    Services services(
+    CommandServices services(
             AccessControl control,
-            Accounts accounts,
-            LiveRooms rooms,
-            Completions completions,
-            LogService logs,
+            AccountAuthenticator accounts,
+            RoomSubscriptionContext rooms,
+            CompletionPublisher completions,
+            LogAnalysisService logs,
             PerformanceMonitor performance) {
-        return new Services(
+        return new CommandServices(
                 storage.node(),
                 control,
-                new CallLimits(
-                        CallLimits.DEFAULTS.roomTimeoutMillis(),
+                new CommandLimits(
+                        CommandLimits.DEFAULTS.logCapacityTimeoutMillis(),
                         config.limits().waitMillisMax(),
                         config.limits().commandBatchMax(),
                         config.limits().scanCountMax(),
-                        CallLimits.DEFAULTS.replyBytesMax()),
+                        CommandLimits.DEFAULTS.replyBytesMax()),
                 RespWiring.streams(config),
                 QueueWiring.limits(config),
                 topicLimits(),
@@ -141,16 +141,16 @@ final class HttpWiring implements Admin {
                 PubSubWiring.channels(config.pubsub()),
                 this,
                 performance,
-                new HttpClients(storage.node()),
+                new HttpConnectionRegistry(storage.node()),
                 accounts,
                 logs,
                 completions::ended,
-                new CollectionFamily.Shared(resp.commands()));
+                new CollectionHandlerRegistry.Shared(resp.commands()));
     }
 
-    HttpEdge.Setup setup(Services services, ListenerTls tls, PeerTls peers, Tracing tracing) throws IOException {
+    HttpApiServer.Setup setup(CommandServices services, ListenerTls tls, PeerTls peers, Tracing tracing) throws IOException {
         HttpConfig http = config.http();
-        return new HttpEdge.Setup(
+        return new HttpApiServer.Setup(
                 http.host(),
                 http.port(),
                 tls,
@@ -161,26 +161,26 @@ final class HttpWiring implements Admin {
                 services,
                 limits(http),
                 new Metrics(telemetry),
-                new CallCounters(telemetry, tracing),
-                new RequestIds(),
-                Stream.concat(live().stream(), RealtimeWiring.of(config, telemetry).stream())
+                new CommandMetricsWiring(telemetry, tracing),
+                new RequestIdGenerator(),
+                Stream.concat(live().stream(), HookWiring.of(config, telemetry).stream())
                         .toList(),
                 stallMillis());
     }
 
-    private List<LiveTransport.Factory> live() {
+    private List<SubscriptionTransport.Factory> live() {
         SseLimits events = events(config.sse());
         WebSocketSettings sockets = webSockets(config.websocket());
-        BufferBudget buffers = new BufferBudget(sockets.buffersBytesMax());
-        SseMetrics metrics = new SseCounters(telemetry.sse());
-        LogSettings logs = LogWiring.settings(config, 0, Optional.empty());
-        ToolSettings tools =
-                new ToolSettings(config.logs().enabled(), logs.links().publicUrl(), logs.redaction());
-        ToolWaits waits = new ToolWaits();
+        ConnectionBufferBudget buffers = new ConnectionBufferBudget(sockets.buffersBytesMax());
+        SseMetricsRecorder metrics = new SseCounters(telemetry.sse());
+        LogAnalysisSettings logs = LogAnalysisWiring.settings(config, 0, Optional.empty());
+        McpSettings tools =
+                new McpSettings(config.logs().enabled(), logs.links().publicUrl(), logs.redaction());
+        McpLongPollRegistry waits = new McpLongPollRegistry();
         return List.of(
                 loop -> new SseRoutes(loop, events, metrics),
-                loop -> new McpRoutes(loop, Version.current(), tools, telemetry.mcp()::record, waits),
-                loop -> new WebSockets(loop, sockets, buffers, new WebSocketWiring(telemetry.newWebSocketCounters())));
+                loop -> new McpRoutes(loop, ServerVersion.current(), tools, telemetry.mcp()::record, waits),
+                loop -> new WebSocketEndpoint(loop, sockets, buffers, new WebSocketMetricsWiring(telemetry.newWebSocketCounters())));
     }
 
     private long stallMillis() {
@@ -236,7 +236,7 @@ final class HttpWiring implements Admin {
 
     @Override
     public String version() {
-        return Version.current();
+        return ServerVersion.current();
     }
 
     @Override
@@ -250,15 +250,15 @@ final class HttpWiring implements Admin {
         if (failure != null) {
             return new Readiness(false, "the operation log has failed");
         }
-        if (storage.node().role() == Role.LOADING) {
+        if (storage.node().role() == ReplicationRole.LOADING) {
             return new Readiness(false, "loading");
         }
         if (config.cluster().enabled()
-                && storage.node().role() == Role.REPLICA
+                && storage.node().role() == ReplicationRole.REPLICA
                 && storage.node().primary() == null) {
             return new Readiness(false, "the cluster has no leader, or this member does not reach it" + RUNBOOK);
         }
-        Persistence persistence = storage.persistence();
+        NodePersistence persistence = storage.persistence();
         if (persistence == null) {
             return Readiness.READY;
         }
@@ -266,13 +266,13 @@ final class HttpWiring implements Admin {
         if (waited >= OperationLog.STALLED_SECONDS) {
             return new Readiness(true, "the log has been waiting for the disk for " + waited + " seconds");
         }
-        Leadership cluster = storage.node().leadership();
+        LeaderTracker cluster = storage.node().leadership();
         if (cluster != null && cluster.missesLeader()) {
             // Still ready: its requests wait for the next leader.
             return new Readiness(true, "this member does not hear the leader" + RUNBOOK);
         }
-        LogRoom room = persistence.log().room();
-        if (room != LogRoom.ENOUGH) {
+        LogCapacity room = persistence.log().capacity();
+        if (room != LogCapacity.ENOUGH) {
             // Still ready: reads work, and clients must be able to remove data.
             return new Readiness(true, room.describe());
         }
@@ -313,12 +313,12 @@ final class HttpWiring implements Admin {
 
     @Override
     public KvCounts kvCounts() {
-        long hits = telemetry.kvOperations(KvCommand.GET, KvOutcome.SUCCESS);
-        long misses = telemetry.kvOperations(KvCommand.GET, KvOutcome.MISS);
+        long hits = telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS);
+        long misses = telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.MISS);
         return new KvCounts(
                 hits + misses,
-                telemetry.kvOperations(KvCommand.SET, KvOutcome.SUCCESS),
-                telemetry.kvOperations(KvCommand.DELETE, KvOutcome.SUCCESS),
+                telemetry.kvOperations(KvOperationLabel.SET, KvStatusLabel.SUCCESS),
+                telemetry.kvOperations(KvOperationLabel.DELETE, KvStatusLabel.SUCCESS),
                 hits,
                 misses);
     }
@@ -329,18 +329,18 @@ final class HttpWiring implements Admin {
             return CompletableFuture.failedFuture(
                     new SynapException(ErrorCode.NOT_SUPPORTED, "metrics.enabled is false"));
         }
-        TextFormat format = TextFormat.preferred(accept);
+        ExpositionFormat format = ExpositionFormat.preferred(accept);
         return CompletableFuture.supplyAsync(
                 () -> new Page(format.contentType(), telemetry.scrape(format)), Scrapes.EXECUTOR);
     }
 
     @Override
-    public CompletionStage<Void> snapshotNow(Requester by) {
+    public CompletionStage<Void> snapshotNow(OperationRequester by) {
         return operations.snapshotNow(by).thenAccept(info -> {});
     }
 
     @Override
-    public CompletionStage<String> backup(String name, Requester by) {
+    public CompletionStage<String> backup(String name, OperationRequester by) {
         return operations.backup(name, by).thenApply(operations::describe);
     }
 
@@ -386,7 +386,7 @@ final class HttpWiring implements Admin {
                         "id", each.id(),
                         "timestamp", TimeUnit.SECONDS.toMillis(each.seconds()),
                         "duration_micros", each.micros(),
-                        "arguments", each.arguments().stream().map(NameText::of).toList(),
+                        "arguments", each.arguments().stream().map(NameFormatter::of).toList(),
                         "addr", each.address(),
                         "name", each.clientName()))
                 .toList();
@@ -422,7 +422,7 @@ final class HttpWiring implements Admin {
     @Override
     public List<Map<String, Object>> clients() {
         List<Map<String, Object>> clients = new ArrayList<>();
-        for (ConnectedClient each : resp.clients(System.currentTimeMillis())) {
+        for (RespClientIdentity each : resp.clients(System.currentTimeMillis())) {
             clients.add(facts(
                     "protocol", "resp",
                     "id", each.id(),
@@ -441,7 +441,7 @@ final class HttpWiring implements Admin {
                 Thread.ofPlatform().name("synap-metrics").daemon().factory());
     }
 
-    private static final class Metrics implements HttpMetrics {
+    private static final class Metrics implements HttpMetricsRecorder {
         private final Telemetry telemetry;
 
         Metrics(Telemetry telemetry) {
@@ -465,7 +465,7 @@ final class HttpWiring implements Admin {
         }
     }
 
-    private record SseCounters(SseCounts figures) implements SseMetrics {
+    private record SseCounters(SseStreamMetrics figures) implements SseMetricsRecorder {
         @Override
         public void opened() {
             figures.opened();

@@ -3,12 +3,12 @@ package io.synap.server.lifecycle;
 import io.synap.server.account.SecretFile;
 import io.synap.server.config.PerformanceConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.node.Node;
+import io.synap.server.node.DataNode;
 import io.synap.server.performance.PerformanceMonitor;
-import io.synap.server.sentry.Dsn;
-import io.synap.server.sentry.Sentry;
+import io.synap.server.sentry.SentryDsn;
+import io.synap.server.sentry.SentryReporter;
 import io.synap.server.telemetry.PerformanceMetrics;
-import io.synap.server.telemetry.ServerProbe;
+import io.synap.server.telemetry.ServerPerformanceProbe;
 import io.synap.server.telemetry.Telemetry;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
@@ -25,16 +25,16 @@ final class PerformanceWiring {
     private static final Logger LOG = LoggerFactory.getLogger(PerformanceWiring.class);
 
     private volatile @Nullable PerformanceMonitor monitor;
-    private volatile @Nullable Sentry sentry;
+    private volatile @Nullable SentryReporter sentry;
 
     /** @throws IOException if the file with the DSN is wrong */
-    PerformanceMonitor start(SynapConfig config, Node node, Telemetry telemetry, Vertx vertx) throws IOException {
+    PerformanceMonitor start(SynapConfig config, DataNode node, Telemetry telemetry, Vertx vertx) throws IOException {
         Map<String, String> environment = System.getenv();
-        Optional<Sentry> reporter = dsn(config.performance(), environment)
-                .map(dsn -> new Sentry(
+        Optional<SentryReporter> reporter = dsn(config.performance(), environment)
+                .map(dsn -> new SentryReporter(
                         dsn,
-                        new Sentry.Sender(
-                                Version.current(),
+                        new SentryReporter.Sender(
+                                ServerVersion.current(),
                                 environment.getOrDefault("SENTRY_ENVIRONMENT", "production"),
                                 config.cluster().enabled() ? config.cluster().node() : ""),
                         node.clock()));
@@ -43,7 +43,7 @@ final class PerformanceWiring {
                 "sentry_events_total",
                 "Errors and alerts for Sentry, by what became of them.",
                 points -> present.counts().forEach((status, count) -> points.add(count, "status", status)))));
-        ServerProbe probe = new ServerProbe(
+        ServerPerformanceProbe probe = new ServerPerformanceProbe(
                 telemetry,
                 node,
                 ((VertxInternal) vertx).nettyEventLoopGroup(),
@@ -67,17 +67,17 @@ final class PerformanceWiring {
      *
      * @throws IOException if the file is wrong
      */
-    static Optional<Dsn> dsn(PerformanceConfig config, Map<String, String> environment) throws IOException {
+    static Optional<SentryDsn> dsn(PerformanceConfig config, Map<String, String> environment) throws IOException {
         if (config.sentryDsnFile().isPresent()) {
             Path file = Path.of(config.sentryDsnFile().get());
-            return Optional.of(Dsn.parse(SecretFile.read(file, 1))
+            return Optional.of(SentryDsn.parse(SecretFile.read(file, 1))
                     .orElseThrow(() -> new IOException(
-                            "performance.sentry_dsn_file: " + file + " must have a DSN such as " + Dsn.FORM)));
+                            "performance.sentry_dsn_file: " + file + " must have a DSN such as " + SentryDsn.FORM)));
         }
         String text = environment.getOrDefault("SENTRY_DSN", "");
-        Optional<Dsn> dsn = text.isBlank() ? Optional.empty() : Dsn.parse(text);
+        Optional<SentryDsn> dsn = text.isBlank() ? Optional.empty() : SentryDsn.parse(text);
         if (dsn.isEmpty() && !text.isBlank()) {
-            LOG.warn("SENTRY_DSN is not of the form {}, so nothing is sent to Sentry", Dsn.FORM);
+            LOG.warn("SENTRY_DSN is not of the form {}, so nothing is sent to Sentry", SentryDsn.FORM);
         }
         return dsn;
     }
@@ -89,6 +89,6 @@ final class PerformanceWiring {
 
     /** Called last, so that errors of the stop are sent. */
     void stopReports() {
-        Optional.ofNullable(sentry).ifPresent(Sentry::close);
+        Optional.ofNullable(sentry).ifPresent(SentryReporter::close);
     }
 }

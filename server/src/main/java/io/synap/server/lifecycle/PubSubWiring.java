@@ -1,11 +1,11 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.call.pubsub.ChannelLimits;
+import io.synap.server.call.pubsub.SlowSubscriberLimits;
 import io.synap.server.config.PubSubConfig;
 import io.synap.server.config.SlowConsumer;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.pubsub.DropReason;
-import io.synap.server.pubsub.PubSub;
+import io.synap.server.pubsub.MessageDropReason;
+import io.synap.server.pubsub.PubSubService;
 import io.synap.server.pubsub.PubSubLimits;
 import io.synap.server.pubsub.PubSubMeter;
 import io.synap.server.telemetry.ChannelCounters;
@@ -16,29 +16,29 @@ import java.util.function.ObjIntConsumer;
 import java.util.function.ObjLongConsumer;
 
 /** Creates pub/sub with its limits, and provides its metrics. Thread-safe. */
-record PubSubWiring(PubSub hub) implements PubSubGauges {
+record PubSubWiring(PubSubService hub) implements PubSubGauges {
     /** Creates pub/sub for a server, with its metrics. */
-    static PubSub start(SynapConfig config, Clock clock, Telemetry telemetry) {
+    static PubSubService start(SynapConfig config, Clock clock, Telemetry telemetry) {
         PubSubLimits limits = new PubSubLimits(
                 config.pubsub().subscriptionsMax(),
                 Math.toIntExact(config.pubsub().channelBytesMax()),
                 Math.toIntExact(config.pubsub()
                         .messageBytesMax(config.limits(), Runtime.getRuntime().maxMemory())));
-        PubSub hub = new PubSub(limits, clock, () -> new Meter(telemetry.newChannelCounters()));
+        PubSubService hub = new PubSubService(limits, clock, () -> new Meter(telemetry.newChannelCounters()));
         telemetry.watch(new PubSubWiring(hub));
         return hub;
     }
 
     /** How much may wait for subscribers over HTTP and WebSockets. */
-    static ChannelLimits channels(PubSubConfig config) {
-        return new ChannelLimits(
+    static SlowSubscriberLimits channels(PubSubConfig config) {
+        return new SlowSubscriberLimits(
                 config.bufferMessagesMax(), config.bufferBytesMax(), config.slowConsumer() == SlowConsumer.DROP_OLDEST);
     }
 
     private record Meter(ChannelCounters counters) implements PubSubMeter {
         @Override
         public int topic(byte[] channel, boolean heard) {
-            return counters.place(channel, heard);
+            return counters.counterIndex(channel, heard);
         }
 
         @Override
@@ -77,7 +77,7 @@ record PubSubWiring(PubSub hub) implements PubSubGauges {
 
     @Override
     public void dropped(ObjLongConsumer<String> reasons) {
-        for (DropReason reason : DropReason.values()) {
+        for (MessageDropReason reason : MessageDropReason.values()) {
             reasons.accept(reason.label(), hub.dropped(reason));
         }
     }

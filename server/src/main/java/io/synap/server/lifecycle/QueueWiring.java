@@ -2,12 +2,12 @@ package io.synap.server.lifecycle;
 
 import io.synap.engine.queue.MessageState;
 import io.synap.engine.queue.Queue;
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.node.Access;
-import io.synap.server.node.Node;
+import io.synap.server.node.ShardAccessor;
+import io.synap.server.node.DataNode;
 import io.synap.server.queue.QueueLimits;
-import io.synap.server.queue.QueueReport;
+import io.synap.server.queue.QueueStatsSnapshot;
 import io.synap.server.telemetry.QueueGauges;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,10 +19,10 @@ final class QueueWiring implements QueueGauges {
     /** Queues that are read while a shard's lock is held. */
     private static final int STEP = 32;
 
-    private final Node node;
-    private final Access access;
+    private final DataNode node;
+    private final ShardAccessor access;
 
-    QueueWiring(Node node) {
+    QueueWiring(DataNode node) {
         this.node = node;
         this.access = node.newAccessForMetrics();
     }
@@ -34,27 +34,27 @@ final class QueueWiring implements QueueGauges {
     }
 
     @Override
-    public void forEach(Consumer<Figures> action) {
+    public void forEach(Consumer<GaugeValues> action) {
         access.tick();
-        for (int shard = 0; shard < Slots.SHARDS; shard++) {
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             byte @Nullable [] after = null;
-            List<QueueReport> page;
+            List<QueueStatsSnapshot> page;
             do {
                 page = page(shard, after);
-                page.forEach(report -> action.accept(figures(report)));
+                page.forEach(report -> action.accept(gaugeValues(report)));
                 after = page.isEmpty() ? null : page.getLast().name();
             } while (page.size() == STEP);
         }
     }
 
-    private List<QueueReport> page(int shard, byte @Nullable [] after) {
-        List<QueueReport> page = new ArrayList<>(STEP);
+    private List<QueueStatsSnapshot> page(int shard, byte @Nullable [] after) {
+        List<QueueStatsSnapshot> page = new ArrayList<>(STEP);
         try {
             for (Queue queue : access.openAt(shard).queues().after(after)) {
                 if (page.size() == STEP) {
                     break;
                 }
-                page.add(QueueReport.of(queue));
+                page.add(QueueStatsSnapshot.of(queue));
             }
         } finally {
             access.close();
@@ -62,8 +62,8 @@ final class QueueWiring implements QueueGauges {
         return page;
     }
 
-    private Figures figures(QueueReport queue) {
-        return new Figures(
+    private GaugeValues gaugeValues(QueueStatsSnapshot queue) {
+        return new GaugeValues(
                 queue.nameText(),
                 queue.readyByPriority(),
                 queue.count(MessageState.DELAYED) + queue.count(MessageState.WAITING),
@@ -76,7 +76,7 @@ final class QueueWiring implements QueueGauges {
     @Override
     public long usedBytes() {
         long bytes = 0;
-        for (int shard = 0; shard < Slots.SHARDS; shard++) {
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             bytes += node.engine().shard(shard).queues().usedBytes();
         }
         return bytes;

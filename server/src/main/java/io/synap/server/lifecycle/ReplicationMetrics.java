@@ -1,11 +1,11 @@
 package io.synap.server.lifecycle;
 
-import io.synap.replication.shipping.Lag;
+import io.synap.replication.shipping.ReplicationLag;
 import io.synap.replication.shipping.PrimaryStatus;
 import io.synap.replication.shipping.ReplicaStatus;
-import io.synap.replication.shipping.Replicas;
-import io.synap.server.node.Role;
-import io.synap.server.replica.Replication;
+import io.synap.replication.shipping.ReplicaRegistry;
+import io.synap.server.node.ReplicationRole;
+import io.synap.server.replica.ReplicationService;
 import io.synap.server.replica.ReplicationState;
 import io.synap.server.telemetry.MetricFamilies;
 import io.synap.server.telemetry.MetricSource;
@@ -13,14 +13,14 @@ import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
 /** Metrics of replication. Stateless. The list of replicas has a limited length, and so have their names. */
-record ReplicationMetrics(Replication replication) implements MetricSource {
+record ReplicationMetrics(ReplicationService replication) implements MetricSource {
     private static final double MILLIS = 1000;
 
     @Override
     public void collect(MetricFamilies families) {
         ReplicationState state = replication.state();
         families.gauge("replication_role", "1 for the role of this server, 0 for the others.", points -> {
-            for (Role role : Role.values()) {
+            for (ReplicationRole role : ReplicationRole.values()) {
                 points.add(role == state.role() ? 1 : 0, "role", role.name().toLowerCase(Locale.ROOT));
             }
         });
@@ -40,14 +40,14 @@ record ReplicationMetrics(Replication replication) implements MetricSource {
                     "Operations that were sent to replicas, or applied from the primary.",
                     points -> points.add(replication.applied(), "operation", "apply", "status", "success"));
         }
-        Replicas replicas = replication.replicas();
+        ReplicaRegistry replicas = replication.replicas();
         if (replicas != null) {
             collect(families, replicas);
             lags(families, state);
         }
     }
 
-    private static void collect(MetricFamilies families, Replicas replicas) {
+    private static void collect(MetricFamilies families, ReplicaRegistry replicas) {
         families.gauge(
                 "replication_connected_replicas",
                 "Replicas that are connected to this server.",
@@ -64,14 +64,14 @@ record ReplicationMetrics(Replication replication) implements MetricSource {
                 "replication_copies_total",
                 "Complete copies of the data that were sent to replicas, and those that ended early.",
                 points -> {
-                    points.add(replicas.copies(), "status", "success");
-                    points.add(replicas.failedCopies(), "status", "failed");
+                    points.add(replicas.fullSyncs(), "status", "success");
+                    points.add(replicas.failedFullSyncs(), "status", "failed");
                 });
     }
 
     private static void lags(MetricFamilies families, ReplicationState state) {
-        lag(families, state, "operations", "Operations that a connected replica has not applied.", Lag::operations);
-        lag(families, state, "bytes", "Size in the log of what a replica has not applied.", Lag::bytes);
+        lag(families, state, "operations", "Operations that a connected replica has not applied.", ReplicationLag::operations);
+        lag(families, state, "bytes", "Size in the log of what a replica has not applied.", ReplicationLag::bytes);
         lag(
                 families,
                 state,
@@ -81,7 +81,7 @@ record ReplicationMetrics(Replication replication) implements MetricSource {
     }
 
     private static void lag(
-            MetricFamilies families, ReplicationState state, String unit, String help, ToDoubleFunction<Lag> value) {
+            MetricFamilies families, ReplicationState state, String unit, String help, ToDoubleFunction<ReplicationLag> value) {
         families.gauge("replication_lag_" + unit, help, points -> {
             for (ReplicaStatus each : state.replicas()) {
                 if (each.stage() != ReplicaStatus.Stage.AWAY) {

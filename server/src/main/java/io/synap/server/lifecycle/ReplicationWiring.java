@@ -2,14 +2,14 @@ package io.synap.server.lifecycle;
 
 import io.synap.protocol.text.FilePaths;
 import io.synap.replication.shipping.ClientPorts;
-import io.synap.replication.shipping.Secret;
-import io.synap.server.account.Accounts;
+import io.synap.replication.shipping.ReplicationSecret;
+import io.synap.server.account.AccountAuthenticator;
 import io.synap.server.account.SecretFile;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.ReplicationConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.replica.Replication;
+import io.synap.server.replica.ReplicationService;
 import io.synap.server.tls.PeerTls;
 import java.io.IOException;
 import java.util.List;
@@ -21,20 +21,20 @@ final class ReplicationWiring {
 
     private ReplicationWiring() {}
 
-    /** Its ports are opened later, by {@link Replication#start}. */
-    static Replication create(
+    /** Its ports are opened later, by {@link ReplicationService#start}. */
+    static ReplicationService create(
             SynapConfig config,
             LiveSettings live,
-            Storage storage,
-            Accounts accounts,
+            NodeStorage storage,
+            AccountAuthenticator accounts,
             PeerTls tls,
             Supplier<ClientPorts> ports,
             Runnable restart)
             throws IOException {
         // First, because nothing closes the event loop if this fails.
-        Secret secret = secret(config.replication());
+        ReplicationSecret secret = secret(config.replication());
         boolean unprotected = config.auth().enabled() && !hasSecret(config.replication());
-        return new Replication(new Replication.Parts(
+        return new ReplicationService(new ReplicationService.Dependencies(
                 EventLoops.startForReplicas(config.server()),
                 storage.node(),
                 config.cluster().enabled(),
@@ -53,13 +53,13 @@ final class ReplicationWiring {
     }
 
     /** @throws IOException if the secret cannot be read, or is too short */
-    static Secret secret(ReplicationConfig config) throws IOException {
+    static ReplicationSecret secret(ReplicationConfig config) throws IOException {
         if (config.secretFile().isPresent()) {
-            return new Secret(SecretFile.read(FilePaths.of(config.secretFile().get()), SECRET_CHARS_MIN));
+            return new ReplicationSecret(SecretFile.read(FilePaths.of(config.secretFile().get()), SECRET_CHARS_MIN));
         }
         String variable = System.getenv(ReplicationConfig.SECRET_VARIABLE);
         if (variable != null) {
-            return new Secret(SecretFile.checked(
+            return new ReplicationSecret(SecretFile.checked(
                     variable, SECRET_CHARS_MIN, "the variable " + ReplicationConfig.SECRET_VARIABLE));
         }
         if (config.enabled() && !config.isLoopback()) {
@@ -68,6 +68,6 @@ final class ReplicationWiring {
                             + " for the primary and its replicas, with replication.secret_file or the variable "
                             + ReplicationConfig.SECRET_VARIABLE));
         }
-        return new Secret("");
+        return new ReplicationSecret("");
     }
 }

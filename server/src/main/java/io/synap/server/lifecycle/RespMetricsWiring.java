@@ -2,16 +2,16 @@ package io.synap.server.lifecycle;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.command.CommandCatalogue;
-import io.synap.server.limit.Limit;
-import io.synap.server.resp.CommandMetrics;
-import io.synap.server.telemetry.EventCounters;
-import io.synap.server.telemetry.KvCommand;
+import io.synap.server.limit.LimitHitCounter;
+import io.synap.server.resp.RespCommandMetrics;
+import io.synap.server.telemetry.StreamEventCounters;
+import io.synap.server.telemetry.KvOperationLabel;
 import io.synap.server.telemetry.KvCounters;
-import io.synap.server.telemetry.KvOutcome;
+import io.synap.server.telemetry.KvStatusLabel;
 import io.synap.server.telemetry.KvTimer;
-import io.synap.server.telemetry.LoopCounters;
-import io.synap.server.telemetry.NamedFamily;
-import io.synap.server.telemetry.NamedOutcome;
+import io.synap.server.telemetry.EventLoopCounters;
+import io.synap.server.telemetry.ResourceMetricFamily;
+import io.synap.server.telemetry.ResourceStatusLabel;
 import io.synap.server.telemetry.RespCounter;
 import io.synap.server.telemetry.Telemetry;
 import io.synap.server.tracing.RequestSpan;
@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
  * Counts the commands of one event loop of the Redis protocol. Confined to that loop. Within a batch it adds to plain
  * numbers; the counters that a scrape reads are updated once per batch.
  */
-final class RespMetricsWiring implements CommandMetrics {
+final class RespMetricsWiring implements RespCommandMetrics {
     private final Tracing tracing;
     private final KvCounters counters;
     private final KvTimer timer;
-    private final LoopCounters<RespCounter> resp;
-    private final NamedTally queues;
-    private final NamedTally rooms;
-    private final EventCounters events;
+    private final EventLoopCounters<RespCounter> resp;
+    private final ResourceBatchCounters queues;
+    private final ResourceBatchCounters rooms;
+    private final StreamEventCounters events;
     private final LongConsumer processing;
     private final int[] done = new int[CommandCatalogue.ALL.size()];
     private final int[] missed = new int[CommandCatalogue.ALL.size()];
@@ -49,8 +49,8 @@ final class RespMetricsWiring implements CommandMetrics {
         this.counters = telemetry.newKvCounters();
         this.timer = telemetry.newKvTimer();
         this.resp = telemetry.newRespCounters();
-        this.queues = new NamedTally(telemetry.newNamedCounters(NamedFamily.QUEUE));
-        this.rooms = new NamedTally(telemetry.newNamedCounters(NamedFamily.STREAM));
+        this.queues = new ResourceBatchCounters(telemetry.newNamedCounters(ResourceMetricFamily.QUEUE));
+        this.rooms = new ResourceBatchCounters(telemetry.newNamedCounters(ResourceMetricFamily.STREAM));
         this.events = telemetry.newEventCounters();
         this.processing = telemetry.newProcessingTimer();
     }
@@ -78,14 +78,14 @@ final class RespMetricsWiring implements CommandMetrics {
 
     @Override
     public void done(int commandIndex) {
-        if (!isNamed(commandIndex, NamedOutcome.SUCCESS)) {
+        if (!isNamed(commandIndex, ResourceStatusLabel.SUCCESS)) {
             touch(commandIndex);
         }
     }
 
     @Override
     public void missed(int commandIndex) {
-        if (!isNamed(commandIndex, NamedOutcome.EMPTY)) {
+        if (!isNamed(commandIndex, ResourceStatusLabel.EMPTY)) {
             touch(commandIndex);
             missed[commandIndex]++;
         }
@@ -93,21 +93,21 @@ final class RespMetricsWiring implements CommandMetrics {
 
     @Override
     public void failed(int commandIndex) {
-        if (!isNamed(commandIndex, NamedOutcome.ERROR)) {
+        if (!isNamed(commandIndex, ResourceStatusLabel.ERROR)) {
             touch(commandIndex);
             failed[commandIndex]++;
         }
     }
 
     /** Counts a command on a queue or a room by its name; false for other commands. */
-    private boolean isNamed(int commandIndex, NamedOutcome outcome) {
-        CommandLabels labels = CommandLabels.of(commandIndex);
-        NamedFamily family = labels.family();
+    private boolean isNamed(int commandIndex, ResourceStatusLabel outcome) {
+        CommandMetricLabels labels = CommandMetricLabels.of(commandIndex);
+        ResourceMetricFamily family = labels.family();
         if (family == null) {
             return false;
         }
-        NamedTally tally = family == NamedFamily.QUEUE ? queues : rooms;
-        tally.count(labels.operation(), outcome, name, nameLength, outcome == NamedOutcome.SUCCESS);
+        ResourceBatchCounters tally = family == ResourceMetricFamily.QUEUE ? queues : rooms;
+        tally.count(labels.operation(), outcome, name, nameLength, outcome == ResourceStatusLabel.SUCCESS);
         name = 0;
         return true;
     }
@@ -126,13 +126,13 @@ final class RespMetricsWiring implements CommandMetrics {
         long errors = queues.batch(commands, nanos, span) + rooms.batch(commands, nanos, span);
         for (int i = 0; i < touchedCount; i++) {
             int index = touched[i];
-            KvCommand command = CommandLabels.of(index).kv();
+            KvOperationLabel command = CommandMetricLabels.of(index).kv();
             int all = done[index];
             int absent = missed[index];
             int wrong = failed[index];
-            counters.count(command, KvOutcome.SUCCESS, all - absent - wrong);
-            counters.count(command, KvOutcome.MISS, absent);
-            counters.count(command, KvOutcome.ERROR, wrong);
+            counters.count(command, KvStatusLabel.SUCCESS, all - absent - wrong);
+            counters.count(command, KvStatusLabel.MISS, absent);
+            counters.count(command, KvStatusLabel.ERROR, wrong);
             timer.record(command, all, nanos * all / commands, span);
             errors += wrong;
             done[index] = 0;
@@ -172,13 +172,13 @@ final class RespMetricsWiring implements CommandMetrics {
     @Override
     public void connectionRejected() {
         resp.add(RespCounter.CONNECTIONS_REJECTED, 1);
-        Limit.RESP_CONNECTIONS.reached();
+        LimitHitCounter.RESP_CONNECTIONS.reached();
     }
 
     @Override
     public void bufferLimitExceeded() {
         resp.add(RespCounter.BUFFER_LIMITS_EXCEEDED, 1);
-        Limit.RESP_BUFFERS.reached();
+        LimitHitCounter.RESP_BUFFERS.reached();
     }
 
     @Override

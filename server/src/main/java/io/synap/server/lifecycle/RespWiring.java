@@ -1,7 +1,7 @@
 package io.synap.server.lifecycle;
 
 import io.synap.protocol.resp.RespLimits;
-import io.synap.server.account.Accounts;
+import io.synap.server.account.AccountAuthenticator;
 import io.synap.server.config.DirectMemory;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.RedisConfig;
@@ -10,14 +10,14 @@ import io.synap.server.config.ScriptsConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.node.ConnectionLimit;
 import io.synap.server.replica.ReplicationAdmin;
-import io.synap.server.resp.RespAdmin;
+import io.synap.server.resp.RespAdminOperations;
 import io.synap.server.resp.RespServer;
 import io.synap.server.resp.RespSettings;
-import io.synap.server.resp.RespTuning;
+import io.synap.server.resp.RespDynamicSettings;
 import io.synap.server.script.ScriptLimits;
 import io.synap.server.stream.StreamLimits;
-import io.synap.server.telemetry.KvCommand;
-import io.synap.server.telemetry.KvOutcome;
+import io.synap.server.telemetry.KvOperationLabel;
+import io.synap.server.telemetry.KvStatusLabel;
 import io.synap.server.telemetry.ProcessMetrics;
 import io.synap.server.telemetry.Telemetry;
 import io.vertx.core.Future;
@@ -30,21 +30,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /** Creates the settings of the Redis protocol, and provides what its administrative commands need. Thread-safe. */
-final class RespWiring implements RespAdmin {
+final class RespWiring implements RespAdminOperations {
     private static final int HELD_BYTES_MAX = 1 << 20;
     private static final int HELD_BATCHES_MAX = 64;
 
     private final RedisConfig names;
-    private final Operations operations;
+    private final AdminOperations operations;
     private final Telemetry telemetry;
-    private final Accounts accounts;
+    private final AccountAuthenticator accounts;
     private final ReplicationAdmin replication;
 
     RespWiring(
             LiveSettings live,
-            Operations operations,
+            AdminOperations operations,
             Telemetry telemetry,
-            Accounts accounts,
+            AccountAuthenticator accounts,
             ReplicationAdmin replication) {
         this.replication = replication;
         this.accounts = accounts;
@@ -55,7 +55,7 @@ final class RespWiring implements RespAdmin {
 
     static RespSettings settings(SynapConfig config) throws IOException {
         if (config.resp().enabled()) {
-            EventLoops.makeRoom(config);
+            EventLoops.limitClients(config);
         }
         RespLimits limits = new RespLimits(
                 config.limits().argumentsMax(),
@@ -95,8 +95,8 @@ final class RespWiring implements RespAdmin {
     }
 
     /** The settings that can change while the server runs. */
-    static RespTuning tuning(RespConfig config) {
-        return new RespTuning(
+    static RespDynamicSettings tuning(RespConfig config) {
+        return new RespDynamicSettings(
                 Math.min(config.connectionsMax(), ConnectionLimit.max()),
                 TimeUnit.SECONDS.toMillis(config.idleTimeoutSeconds()),
                 config.slowlogSlowerThanMicros(),
@@ -120,8 +120,8 @@ final class RespWiring implements RespAdmin {
             line.accept("used_memory_rss", ProcessMetrics.residentBytes());
         }
         if (section.equals("stats")) {
-            line.accept("keyspace_hits", telemetry.kvOperations(KvCommand.GET, KvOutcome.SUCCESS));
-            line.accept("keyspace_misses", telemetry.kvOperations(KvCommand.GET, KvOutcome.MISS));
+            line.accept("keyspace_hits", telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS));
+            line.accept("keyspace_misses", telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.MISS));
         }
     }
 
@@ -136,7 +136,7 @@ final class RespWiring implements RespAdmin {
     }
 
     @Override
-    public Accounts accounts() {
+    public AccountAuthenticator accounts() {
         return accounts;
     }
 

@@ -1,17 +1,17 @@
 package io.synap.server.lifecycle;
 
 import io.synap.protocol.operation.StreamOperation.Settings;
-import io.synap.server.call.stream.LiveRooms;
-import io.synap.server.completion.CompletionSettings;
-import io.synap.server.completion.Completions;
-import io.synap.server.completion.Requester;
+import io.synap.server.call.stream.RoomSubscriptionContext;
+import io.synap.server.completion.CompletionRoomSettings;
+import io.synap.server.completion.CompletionPublisher;
+import io.synap.server.completion.OperationRequester;
 import io.synap.server.config.CompletionConfig;
 import io.synap.server.config.PresenceConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.presence.Presence;
+import io.synap.server.presence.PresenceService;
 import io.synap.server.presence.PresenceLimits;
-import io.synap.server.stream.RoomAudience;
-import io.synap.server.telemetry.NamedFamily;
+import io.synap.server.stream.RoomSubscriberCounts;
+import io.synap.server.telemetry.ResourceMetricFamily;
 import io.synap.server.telemetry.Telemetry;
 import io.synap.server.telemetry.TopicMetrics;
 import java.util.concurrent.TimeUnit;
@@ -22,23 +22,23 @@ import java.util.concurrent.TimeUnit;
  *
  * @param completions must be closed before the log
  */
-record RoomWiring(LiveRooms live, Completions completions) {
-    static RoomWiring of(SynapConfig config, Storage storage, Telemetry telemetry) {
-        storage.node().serverRooms().besides(config.realtime().readNamespaces());
+record RoomWiring(RoomSubscriptionContext live, CompletionPublisher completions) {
+    static RoomWiring of(SynapConfig config, NodeStorage storage, Telemetry telemetry) {
+        storage.node().serverRooms().setNamespaces(config.realtime().readNamespaces());
         PresenceConfig presence = config.presence();
         CompletionConfig completion = config.completion();
-        CompletionSettings settings = new CompletionSettings(
+        CompletionRoomSettings settings = new CompletionRoomSettings(
                 completion.eventsMax(),
                 TimeUnit.SECONDS.toMillis(completion.ageSeconds()),
                 TimeUnit.SECONDS.toMillis(completion.idleSeconds()));
-        RoomAudience audience = new RoomAudience();
-        Presence present = new Presence(
+        RoomSubscriberCounts audience = new RoomSubscriberCounts();
+        PresenceService present = new PresenceService(
                 new PresenceLimits(presence.graceMillis(), presence.membersMax(), presence.roomsMax()),
                 storage.node().clock(),
                 () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
         Settings ofRequesters = settings.ofRooms();
-        LiveRooms live = new LiveRooms(
-                audience, present, name -> Requester.isRoom(name.toArray()) ? ofRequesters : LiveRooms.UNBOUNDED);
+        RoomSubscriptionContext live = new RoomSubscriptionContext(
+                audience, present, name -> OperationRequester.isRoom(name.toArray()) ? ofRequesters : RoomSubscriptionContext.UNBOUNDED);
         telemetry.add(families -> {
             if (present.total() > 0) {
                 families.gauge(
@@ -49,7 +49,7 @@ record RoomWiring(LiveRooms live, Completions completions) {
         });
         return new RoomWiring(
                 live,
-                new Completions(
+                new CompletionPublisher(
                         storage.node(),
                         RespWiring.streams(config),
                         settings,
@@ -58,13 +58,13 @@ record RoomWiring(LiveRooms live, Completions completions) {
     }
 
     /** Registers the metrics of rooms and topics. */
-    void watch(Storage storage, Telemetry telemetry, int namesMax) {
-        telemetry.add(new TopicMetrics(new TopicFigures(storage.node()), namesMax));
+    void watch(NodeStorage storage, Telemetry telemetry, int namesMax) {
+        telemetry.add(new TopicMetrics(new TopicGaugeReader(storage.node()), namesMax));
         telemetry.add(new StreamGauges(
                 storage.engine(),
                 storage.node().time(),
                 live.audience(),
-                name -> telemetry.label(NamedFamily.STREAM, name),
+                name -> telemetry.label(ResourceMetricFamily.STREAM, name),
                 namesMax));
     }
 }

@@ -1,18 +1,18 @@
 package io.synap.server.lifecycle;
 
-import io.synap.engine.Engine;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.Shard;
-import io.synap.engine.stream.Event;
-import io.synap.engine.stream.Group;
-import io.synap.engine.stream.Room;
+import io.synap.engine.stream.StoredStreamEvent;
+import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.engine.stream.StreamRoom;
 import io.synap.engine.stream.RoomGroups;
-import io.synap.protocol.Slots;
-import io.synap.protocol.operation.NameText;
-import io.synap.server.stream.RoomAudience;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.operation.NameFormatter;
+import io.synap.server.stream.RoomSubscriberCounts;
 import io.synap.server.telemetry.MetricFamilies;
 import io.synap.server.telemetry.MetricSource;
 import io.synap.server.telemetry.TopicMetrics;
-import io.synap.server.time.NodeTime;
+import io.synap.server.time.NodeClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,16 +32,16 @@ final class StreamGauges implements MetricSource {
     private static final int SLICE_ROOMS = 128;
     private static final String OTHER = "other";
 
-    private final Engine engine;
-    private final NodeTime time;
-    private final RoomAudience audience;
+    private final StorageEngine engine;
+    private final NodeClock time;
+    private final RoomSubscriberCounts audience;
     private final UnaryOperator<String> roomLabels;
     private final int namesMax;
 
     /** The values of one room, or of several: then offset and age are the greatest. */
-    private record RoomFigures(long length, long lastOffset, long oldestAgeMillis) {
-        RoomFigures with(RoomFigures more) {
-            return new RoomFigures(
+    private record RoomStats(long length, long lastOffset, long oldestAgeMillis) {
+        RoomStats with(RoomStats more) {
+            return new RoomStats(
                     length + more.length,
                     Math.max(lastOffset, more.lastOffset),
                     Math.max(oldestAgeMillis, more.oldestAgeMillis));
@@ -49,9 +49,9 @@ final class StreamGauges implements MetricSource {
     }
 
     /** One group, or several together. */
-    private record GroupFigures(String group, String room, long lag, long pending, long deadLetters) {
-        GroupFigures with(GroupFigures more) {
-            return new GroupFigures(
+    private record GroupStats(String group, String room, long lag, long pending, long deadLetters) {
+        GroupStats with(GroupStats more) {
+            return new GroupStats(
                     OTHER, OTHER, lag + more.lag, pending + more.pending, deadLetters + more.deadLetters);
         }
     }
@@ -60,7 +60,7 @@ final class StreamGauges implements MetricSource {
      * @param audience the subscribers of rooms
      * @param roomLabels the label of a room's name; several rooms may share one
      */
-    StreamGauges(Engine engine, NodeTime time, RoomAudience audience, UnaryOperator<String> roomLabels, int namesMax) {
+    StreamGauges(StorageEngine engine, NodeClock time, RoomSubscriberCounts audience, UnaryOperator<String> roomLabels, int namesMax) {
         this.engine = engine;
         this.time = time;
         this.audience = audience;
@@ -70,16 +70,16 @@ final class StreamGauges implements MetricSource {
 
     @Override
     public void collect(MetricFamilies families) {
-        Map<String, RoomFigures> rooms = new TreeMap<>();
-        List<GroupFigures> groups = new ArrayList<>();
-        for (int i = 0; i < Slots.SHARDS; i++) {
+        Map<String, RoomStats> rooms = new TreeMap<>();
+        List<GroupStats> groups = new ArrayList<>();
+        for (int i = 0; i < HashSlots.SHARDS; i++) {
             // During a move two groups have the data of a shard.
             if (engine.shard(i).isServed()) {
                 read(engine.shard(i), rooms, groups);
             }
         }
-        room(families, rooms, "stream_buffer_size", "Events in a room.", RoomFigures::length);
-        room(families, rooms, "stream_last_offset", "The offset of a room's last event.", RoomFigures::lastOffset);
+        room(families, rooms, "stream_buffer_size", "Events in a room.", RoomStats::length);
+        room(families, rooms, "stream_last_offset", "The offset of a room's last event.", RoomStats::lastOffset);
         room(
                 families,
                 rooms,
@@ -87,12 +87,12 @@ final class StreamGauges implements MetricSource {
                 "How long ago a room's oldest event was appended.",
                 figures -> figures.oldestAgeMillis() / 1000.0);
         families.gauge(TopicMetrics.GROUP_LAG, TopicMetrics.GROUP_LAG_HELP, points -> {
-            for (GroupFigures each : groups) {
+            for (GroupStats each : groups) {
                 TopicMetrics.addLag(points, each.lag(), "shared", each.group(), each.room());
             }
         });
         Map<String, Integer> subscribers = new TreeMap<>();
-        audience.forEach((name, count) -> subscribers.merge(roomLabels.apply(NameText.of(name)), count, Integer::sum));
+        audience.forEach((name, count) -> subscribers.merge(roomLabels.apply(NameFormatter.of(name)), count, Integer::sum));
         families.gauge(
                 "stream_subscribers",
                 "Live subscriptions to a room.",
@@ -102,24 +102,24 @@ final class StreamGauges implements MetricSource {
                 groups,
                 "consumer_group_pending",
                 "Events that were delivered to a group and are not acknowledged.",
-                GroupFigures::pending);
-        group(families, groups, "consumer_group_dead_letters", "Dead letters of a group.", GroupFigures::deadLetters);
+                GroupStats::pending);
+        group(families, groups, "consumer_group_dead_letters", "Dead letters of a group.", GroupStats::deadLetters);
     }
 
-    private void read(Shard shard, Map<String, RoomFigures> rooms, List<GroupFigures> groups) {
+    private void read(Shard shard, Map<String, RoomStats> rooms, List<GroupStats> groups) {
         byte[] after = null;
         int read;
         do {
             read = 0;
             shard.visit();
             try {
-                for (Room room : shard.streams().after(after)) {
+                for (StreamRoom room : shard.streams().after(after)) {
                     if (read == SLICE_ROOMS) {
                         break;
                     }
                     read++;
                     after = room.name();
-                    rooms.merge(roomLabels.apply(NameText.of(room.name())), of(room), RoomFigures::with);
+                    rooms.merge(roomLabels.apply(NameFormatter.of(room.name())), of(room), RoomStats::with);
                     addGroups(groups, room);
                 }
             } finally {
@@ -128,29 +128,29 @@ final class StreamGauges implements MetricSource {
         } while (read == SLICE_ROOMS);
     }
 
-    private RoomFigures of(Room room) {
+    private RoomStats of(StreamRoom room) {
         long first = room.firstEvent();
-        long age = first == 0 ? 0 : Math.max(0, time.now() - Event.time(first));
-        return new RoomFigures(room.length(), room.nextOffset() - 1, age);
+        long age = first == 0 ? 0 : Math.max(0, time.now() - StoredStreamEvent.time(first));
+        return new RoomStats(room.length(), room.nextOffset() - 1, age);
     }
 
     /** The last entry holds the groups that are not shown by name. */
-    private void addGroups(List<GroupFigures> groups, Room room) {
+    private void addGroups(List<GroupStats> groups, StreamRoom room) {
         RoomGroups all = room.groups();
         if (all == null) {
             return;
         }
-        for (Group each : all.all()) {
-            GroupFigures one = new GroupFigures(
-                    NameText.of(each.name()),
-                    NameText.of(room.name()),
+        for (SharedConsumerGroup each : all.all()) {
+            GroupStats one = new GroupStats(
+                    NameFormatter.of(each.name()),
+                    NameFormatter.of(room.name()),
                     each.consumerLag(),
                     each.pendingCount(),
                     each.deadCount());
             if (groups.size() < namesMax) {
                 groups.add(one);
             } else if (groups.size() == namesMax) {
-                groups.add(one.with(new GroupFigures(OTHER, OTHER, 0, 0, 0)));
+                groups.add(one.with(new GroupStats(OTHER, OTHER, 0, 0, 0)));
             } else {
                 groups.set(namesMax, groups.get(namesMax).with(one));
             }
@@ -159,10 +159,10 @@ final class StreamGauges implements MetricSource {
 
     private static void room(
             MetricFamilies families,
-            Map<String, RoomFigures> rooms,
+            Map<String, RoomStats> rooms,
             String name,
             String help,
-            ToDoubleFunction<RoomFigures> value) {
+            ToDoubleFunction<RoomStats> value) {
         families.gauge(
                 name,
                 help,
@@ -171,12 +171,12 @@ final class StreamGauges implements MetricSource {
 
     private static void group(
             MetricFamilies families,
-            List<GroupFigures> groups,
+            List<GroupStats> groups,
             String name,
             String help,
-            ToLongFunction<GroupFigures> value) {
+            ToLongFunction<GroupStats> value) {
         families.gauge(name, help, points -> {
-            for (GroupFigures each : groups) {
+            for (GroupStats each : groups) {
                 points.add(value.applyAsLong(each), "group", each.group(), "room", each.room());
             }
         });

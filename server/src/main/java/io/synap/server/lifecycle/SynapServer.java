@@ -2,9 +2,9 @@ package io.synap.server.lifecycle;
 
 import io.synap.client.transport.AnswerThread;
 import io.synap.client.transport.Transport;
-import io.synap.replication.consensus.Group;
+import io.synap.replication.consensus.RaftGroupClient;
 import io.synap.replication.shipping.ClientPorts;
-import io.synap.server.account.Accounts;
+import io.synap.server.account.AccountAuthenticator;
 import io.synap.server.audit.RoomAuditLog;
 import io.synap.server.cluster.ClusterSettings;
 import io.synap.server.command.AccessControl;
@@ -12,19 +12,19 @@ import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.embedded.EmbeddedEdge;
-import io.synap.server.family.Services;
+import io.synap.server.embedded.EmbeddedEndpoint;
+import io.synap.server.family.CommandServices;
 import io.synap.server.feed.ChangeFeed;
-import io.synap.server.feed.FeedLimits;
-import io.synap.server.http.HttpEdge;
+import io.synap.server.feed.ChangeFeedLimits;
+import io.synap.server.http.HttpApiServer;
 import io.synap.server.logging.Logging;
-import io.synap.server.node.Expiry;
+import io.synap.server.node.ExpirySweeper;
 import io.synap.server.performance.PerformanceMonitor;
-import io.synap.server.pubsub.PubSub;
-import io.synap.server.replica.Replication;
+import io.synap.server.pubsub.PubSubService;
+import io.synap.server.replica.ReplicationService;
 import io.synap.server.resp.RespServer;
 import io.synap.server.telemetry.LogAnalysisMetrics;
-import io.synap.server.telemetry.LoopDelays;
+import io.synap.server.telemetry.EventLoopLagMetrics;
 import io.synap.server.telemetry.Telemetry;
 import io.synap.server.tls.PeerTls;
 import io.synap.server.tracing.Tracing;
@@ -59,40 +59,40 @@ public final class SynapServer {
 
     private final ClusterWiring.Joining joining;
     private final SynapConfig config;
-    private final Storage storage;
-    private final Expiry expiry;
+    private final NodeStorage storage;
+    private final ExpirySweeper expiry;
     private final ChangeFeed changes;
     private final Vertx vertx;
     private final LiveSettings live;
     private final TlsWiring tls;
     private final TracingWiring tracing;
     private final Telemetry telemetry;
-    private final PubSub pubSub;
+    private final PubSubService pubSub;
     private final RoomWiring rooms;
-    private final LogWiring logs;
+    private final LogAnalysisWiring logs;
     private final PerformanceWiring performance = new PerformanceWiring();
     private final CountDownLatch end = new CountDownLatch(1);
     private final FutureTask<Boolean> stop = new FutureTask<>(this::stopAll);
     private final AtomicBoolean stopping = new AtomicBoolean();
     private @Nullable RespServer resp;
-    private @Nullable HttpEdge http;
+    private @Nullable HttpApiServer http;
     private @Nullable RoomAuditLog audit;
-    private @Nullable Accounts accounts;
-    private @Nullable Replication replication;
+    private @Nullable AccountAuthenticator accounts;
+    private @Nullable ReplicationService replication;
     private @Nullable AutoCloseable membership;
     private int respPort;
     private volatile boolean restartWanted;
 
     /** Guarded by this. */
-    private @Nullable EmbeddedEdge embedded;
+    private @Nullable EmbeddedEndpoint embedded;
 
     private boolean closed;
 
     /** Null until the server has started. */
-    private @Nullable Services services;
+    private @Nullable CommandServices services;
 
     private SynapServer(
-            LoadedConfig loaded, TlsWiring tls, TracingWiring tracing, Storage storage, ClusterWiring.Joining joining) {
+            LoadedConfig loaded, TlsWiring tls, TracingWiring tracing, NodeStorage storage, ClusterWiring.Joining joining) {
         this.joining = joining;
         this.live = new LiveSettings(loaded);
         this.tracing = tracing;
@@ -100,21 +100,21 @@ public final class SynapServer {
         this.config = config;
         this.tls = tls;
         this.storage = storage;
-        this.expiry = new Expiry(
+        this.expiry = new ExpirySweeper(
                 storage.node(),
                 config.expiry().intervalMillis(),
                 config.expiry().batch());
         this.changes = new ChangeFeed(
                 storage.node(),
                 storage.persistence(),
-                new FeedLimits(
+                new ChangeFeedLimits(
                         config.feed().subscribersMax(),
                         config.feed().catchUpsMax(),
                         config.feed().pendingBytesMax()));
         this.telemetry = new Telemetry(config.metrics(), config.persistence().dir());
         this.pubSub = PubSubWiring.start(config, storage.node().clock(), telemetry);
         this.rooms = RoomWiring.of(config, storage, telemetry);
-        this.logs = new LogWiring(
+        this.logs = new LogAnalysisWiring(
                 config,
                 storage.node(),
                 config.persistence().enabled()
@@ -187,9 +187,9 @@ public final class SynapServer {
 
     private static SynapServer create(
             LoadedConfig loaded, Clock clock, TracingWiring tracing, ClusterWiring.Joining joining) throws IOException {
-        EventLoops.ensureRoom(loaded.config());
+        EventLoops.ensureCapacity(loaded.config());
         TlsWiring tls = TlsWiring.load(loaded.config().tls());
-        Storage storage = Storage.open(loaded.config(), clock);
+        NodeStorage storage = NodeStorage.open(loaded.config(), clock);
         try {
             return new SynapServer(loaded, tls, tracing, storage, joining);
         } catch (Throwable failed) {
@@ -221,13 +221,13 @@ public final class SynapServer {
         storage.node().onFailure(reason -> end.countDown());
         RoomAuditLog events = AccountWiring.audit(config.auth(), storage.node(), telemetry);
         audit = events;
-        Accounts opened = AccountWiring.open(config, storage.node(), events, clock);
+        AccountAuthenticator opened = AccountWiring.open(config, storage.node(), events, clock);
         accounts = opened;
-        AccessControl control = RuleWiring.control(config, storage.node(), opened, rules);
-        Operations operations = new Operations(storage, expiry, rooms.completions(), end::countDown, live);
+        AccessControl control = AccessControlWiring.control(config, storage.node(), opened, rules);
+        AdminOperations operations = new AdminOperations(storage, expiry, rooms.completions(), end::countDown, live);
         watch();
         PerformanceMonitor monitor = performance.start(config, storage.node(), telemetry, vertx);
-        Replication copies =
+        ReplicationService copies =
                 ReplicationWiring.create(config, live, storage, opened, tls.peers(), this::clientPorts, this::restart);
         replication = copies;
         telemetry.add(new ReplicationMetrics(copies));
@@ -246,18 +246,18 @@ public final class SynapServer {
         ClusterSettings settings = new ClusterSettings(storage.node(), live);
         resp = edge;
         if (config.resp().enabled()) {
-            respPort = Edges.await(
+            respPort = TransportLifecycle.await(
                     edge.start(), "resp", config.resp().host(), config.resp().port());
         }
-        Group group = ClusterWiring.group(config);
+        RaftGroupClient group = ClusterWiring.group(config);
         HttpWiring wiring =
                 new HttpWiring(config, storage, operations, telemetry, changes, pubSub, edge, copies, group);
         services = wiring.services(control, opened, rooms.live(), rooms.completions(), logs.service(), monitor);
         logs.open(services, events, vertx, group != null);
         if (config.http().enabled()) {
             PeerTls peers = config.tls().http() ? tls.peers() : PeerTls.NONE;
-            http = Edges.await(
-                    HttpEdge.start(vertx, wiring.setup(services, tls.http(), peers, tracing.tracing())),
+            http = TransportLifecycle.await(
+                    HttpApiServer.start(vertx, wiring.setup(services, tls.http(), peers, tracing.tracing())),
                     "http",
                     config.http().host(),
                     config.http().port());
@@ -265,7 +265,7 @@ public final class SynapServer {
         // Replicas are told where clients connect.
         copies.start();
         if (group != null) {
-            var all = new GroupWiring(config, opened, pubSub, events, rooms.completions(), settings, edge.libraries());
+            var all = new ShardGroupWiring(config, opened, pubSub, events, rooms.completions(), settings, edge.libraries());
             membership = joining.join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
         }
         tls.watch();
@@ -273,11 +273,11 @@ public final class SynapServer {
 
     /** Registers the metrics of what exists before the transports. */
     private void watch() {
-        Gauges.watch(telemetry, storage, expiry);
-        telemetry.add(new LoopDelays(((VertxInternal) vertx).nettyEventLoopGroup()));
-        NotifyWiring.start(storage.node(), pubSub, vertx, telemetry);
+        StorageGauges.watch(telemetry, storage, expiry);
+        telemetry.add(new EventLoopLagMetrics(((VertxInternal) vertx).nettyEventLoopGroup()));
+        KeyspaceNotificationWiring.start(storage.node(), pubSub, vertx, telemetry);
         rooms.watch(storage, telemetry, config.metrics().namesMax());
-        telemetry.add(new FeedMetrics(changes));
+        telemetry.add(new ChangeFeedMetrics(changes));
         telemetry.add(new SessionMetrics(storage.engine()));
         telemetry.add(new LogAnalysisMetrics(logs.service().counters()));
         telemetry.add(tls);
@@ -285,7 +285,7 @@ public final class SynapServer {
     }
 
     private ClientPorts clientPorts() {
-        HttpEdge edge = http;
+        HttpApiServer edge = http;
         return new ClientPorts(edge == null ? 0 : edge.port(), respPort);
     }
 
@@ -327,11 +327,11 @@ public final class SynapServer {
         if (closed) {
             throw new IllegalStateException("the server is closed");
         }
-        EmbeddedEdge edge = embedded;
+        EmbeddedEndpoint edge = embedded;
         if (edge == null) {
-            edge = new EmbeddedEdge(
+            edge = new EmbeddedEndpoint(
                     Objects.requireNonNull(services),
-                    () -> new CallCounters(telemetry, Tracing.OFF),
+                    () -> new CommandMetricsWiring(telemetry, Tracing.OFF),
                     config.websocket().subscriptionsMax());
             embedded = edge;
         }
@@ -340,7 +340,7 @@ public final class SynapServer {
 
     private synchronized void closeEmbedded() {
         closed = true;
-        EmbeddedEdge edge = embedded;
+        EmbeddedEndpoint edge = embedded;
         if (edge != null) {
             edge.close();
         }
@@ -349,7 +349,7 @@ public final class SynapServer {
     /** The line that the program prints after its start: {@code ready http=… resp=… data=…}. */
     public String describe() {
         StringBuilder line = new StringBuilder("ready");
-        HttpEdge edge = http;
+        HttpApiServer edge = http;
         if (edge != null) {
             line.append(" http=").append(config.http().host()).append(':').append(edge.port());
         }
@@ -366,15 +366,15 @@ public final class SynapServer {
         return respPort;
     }
 
-    Accounts accounts() {
+    AccountAuthenticator accounts() {
         return Objects.requireNonNull(accounts);
     }
 
-    LogWiring logs() {
+    LogAnalysisWiring logs() {
         return logs;
     }
 
-    Storage storage() {
+    NodeStorage storage() {
         return storage;
     }
 
@@ -384,7 +384,7 @@ public final class SynapServer {
      * @throws ConfigException if the file is wrong; nothing changes then
      */
     public void reload() {
-        var _ = Operations.reload(live);
+        var _ = AdminOperations.reload(live);
     }
 
     /** Waits until the server is asked to stop, or fails. */
@@ -453,9 +453,9 @@ public final class SynapServer {
         clean &= leaveCluster();
         changes.close();
 
-        boolean stopped = Edges.stop("resp", resp == null ? null : resp.stop());
+        boolean stopped = TransportLifecycle.stop("resp", resp == null ? null : resp.stop());
         closeEmbedded();
-        stopped &= Edges.stop("http", http == null ? null : http.stop());
+        stopped &= TransportLifecycle.stop("http", http == null ? null : http.stop());
         tls.close();
         performance.stopMonitor();
         rooms.completions().close();
@@ -467,7 +467,7 @@ public final class SynapServer {
         }
         expiry.close();
         // After everything that writes, so that replicas have all that was acknowledged.
-        stopped &= Edges.stop("replication", replication == null ? null : replication.stop());
+        stopped &= TransportLifecycle.stop("replication", replication == null ? null : replication.stop());
         clean &= stopped;
         try {
             if (stopped) {
@@ -482,7 +482,7 @@ public final class SynapServer {
         performance.stopReports();
         telemetry.close();
         tracing.close();
-        Edges.stop("vertx", vertx.close());
+        TransportLifecycle.stop("vertx", vertx.close());
         end.countDown();
         return clean;
     }

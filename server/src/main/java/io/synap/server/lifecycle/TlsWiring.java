@@ -3,7 +3,7 @@ package io.synap.server.lifecycle;
 import io.synap.server.config.TlsConfig;
 import io.synap.server.telemetry.MetricFamilies;
 import io.synap.server.telemetry.MetricSource;
-import io.synap.server.tls.Certificates;
+import io.synap.server.tls.CertificateReloader;
 import io.synap.server.tls.ListenerTls;
 import io.synap.server.tls.PeerTls;
 import java.io.IOException;
@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
 /** Gives the listeners that use TLS their certificate, and exports when it ends. Thread-safe. */
 final class TlsWiring implements MetricSource {
     private final TlsConfig config;
-    private final @Nullable Certificates certificates;
+    private final @Nullable CertificateReloader certificates;
 
-    private TlsWiring(TlsConfig config, @Nullable Certificates certificates) {
+    private TlsWiring(TlsConfig config, @Nullable CertificateReloader certificates) {
         this.config = config;
         this.certificates = certificates;
     }
 
     /** @throws IOException if a file of the certificate is missing or wrong; the message names it */
     static TlsWiring load(TlsConfig config) throws IOException {
-        return new TlsWiring(config, config.isUsed() ? Certificates.load(config) : null);
+        return new TlsWiring(config, config.isUsed() ? CertificateReloader.load(config) : null);
     }
 
     ListenerTls http() {
@@ -38,7 +38,7 @@ final class TlsWiring implements MetricSource {
 
     @Override
     public void collect(MetricFamilies families) {
-        Certificates present = certificates;
+        CertificateReloader present = certificates;
         if (present != null) {
             families.gauge(
                     "tls_certificate_expiration_timestamp_seconds",

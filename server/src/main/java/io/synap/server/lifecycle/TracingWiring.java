@@ -23,7 +23,7 @@ final class TracingWiring implements MetricSource {
         if (!TraceExport.isWanted(environment)) {
             return new TracingWiring(Tracing.OFF, null);
         }
-        TraceExport export = TraceExport.start(environment, Version.current());
+        TraceExport export = TraceExport.start(environment, ServerVersion.current());
         return new TracingWiring(export.tracing(), export);
     }
 

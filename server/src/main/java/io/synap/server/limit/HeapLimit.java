@@ -143,7 +143,7 @@ public final class HeapLimit {
     }
 
     public static SynapException refusal() {
-        return Limit.HEAP.refuses(new SynapException(
+        return LimitHitCounter.HEAP.refuses(new SynapException(
                 ErrorCode.LIMIT_REACHED,
                 "connections, subscriptions, queues, rooms and groups use " + FULL_PERCENT
                         + " % of the heap; remove some, or set a larger heap with SYNAP_JAVA_OPTS=-Xmx"));

@@ -74,7 +74,7 @@ final class JsonLineEncoder extends EncoderBase<ILoggingEvent> {
 
     /** The fields above override those of the line. */
     private static void writeFields(JsonGenerator fields, ILoggingEvent event) throws IOException {
-        for (Map.Entry<String, Object> field : LineFields.of(event).entrySet()) {
+        for (Map.Entry<String, Object> field : LogLineFields.of(event).entrySet()) {
             if (!OWN_FIELDS.contains(field.getKey())) {
                 writeField(fields, field.getKey(), field.getValue());
             }

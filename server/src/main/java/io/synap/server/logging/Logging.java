@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /** Configures logging. Thread-safe. */
 public final class Logging {
-    private static final LineCounts COUNTS = new LineCounts();
+    private static final LogLineCounters COUNTS = new LogLineCounters();
     private static final String QUEUE = "queue";
     /** Copies the lines to standard error until the server has started. */
     private static final String START = "start";
@@ -34,16 +34,16 @@ public final class Logging {
 
     static void start(LoggerContext context, LoggingConfig config, Map<String, String> environment, String version)
             throws IOException {
-        Outputs outputs = new Outputs(context, config);
+        LogOutputFactory outputs = new LogOutputFactory(context, config);
         context.reset();
         context.getStatusManager()
-                .add(new Notices(context, outputs.standardError().appender()));
+                .add(new LoggingErrorReporter(context, outputs.standardError().appender()));
         boolean isStandardError = config.output() == LogOutput.STDERR;
         setLevels(context, config);
         if (isStandardError) {
             addQueue(context, outputs.standardError());
         } else {
-            add(context, START, outputs.standardError(), new LineCounts());
+            add(context, START, outputs.standardError(), new LogLineCounters());
             addQueue(context, outputs.open(environment, version));
         }
     }
@@ -64,7 +64,7 @@ public final class Logging {
 
     /** @throws IOException if the file with the collector's credentials cannot be used */
     public static void check(LoggingConfig config) throws IOException {
-        var _ = Authorization.of(config).read();
+        var _ = CollectorAuthHeader.of(config).read();
     }
 
     /** Changes the levels. */
@@ -78,7 +78,7 @@ public final class Logging {
     }
 
     /** Counts the lines since the start of the process. */
-    public static LineCounts counts() {
+    public static LogLineCounters counts() {
         return COUNTS;
     }
 
@@ -88,13 +88,13 @@ public final class Logging {
     }
 
     /** Adds the output that is counted. */
-    static void addQueue(LoggerContext context, LineOutput output) {
+    static void addQueue(LoggerContext context, LogLineOutput output) {
         add(context, QUEUE, output, COUNTS);
     }
 
-    private static void add(LoggerContext context, String name, LineOutput output, LineCounts counts) {
-        LogQueue queue = new LogQueue(context, name, output, counts);
-        queue.addFilter(new RepeatedWarnings());
+    private static void add(LoggerContext context, String name, LogLineOutput output, LogLineCounters counts) {
+        AsyncLogAppender queue = new AsyncLogAppender(context, name, output, counts);
+        queue.addFilter(new DuplicateWarningFilter());
         queue.start();
         context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(queue);
     }

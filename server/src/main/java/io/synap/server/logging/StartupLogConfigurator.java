@@ -14,7 +14,7 @@ public final class StartupLogConfigurator extends ContextAwareBase implements Co
     @Override
     public ExecutionStatus configure(LoggerContext context) {
         LoggingConfig defaults = SynapConfig.defaults().logging();
-        Logging.addQueue(context, new Outputs(context, defaults).standardError());
+        Logging.addQueue(context, new LogOutputFactory(context, defaults).standardError());
         Logging.setLevels(context, defaults);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }

@@ -8,21 +8,21 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.call.LivePath;
+import io.synap.server.call.SubscriptionRoute;
 import io.synap.server.command.CommandSpec;
-import io.synap.server.command.Family;
-import io.synap.server.http.Exchange;
-import io.synap.server.http.LiveTransport;
-import io.synap.server.http.Route;
-import io.synap.server.node.Role;
-import io.synap.server.value.Fields;
+import io.synap.server.command.CommandFamily;
+import io.synap.server.http.HttpServerExchange;
+import io.synap.server.http.SubscriptionTransport;
+import io.synap.server.http.HttpRoute;
+import io.synap.server.node.ReplicationRole;
+import io.synap.server.value.JsonObjectReader;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** {@code POST /mcp}: the methods of the protocol. Each request gets one JSON object as its answer. Confined to one event loop. */
-public final class McpRoutes implements LiveTransport {
+public final class McpRoutes implements SubscriptionTransport {
     /** The lists change only with the caller's grants or the node's role. */
     private static final long LISTS_CACHED_MILLIS = 60_000;
 
@@ -33,11 +33,11 @@ public final class McpRoutes implements LiveTransport {
 
     private final Loop loop;
     private final ObjectNode server;
-    private final ToolSettings settings;
-    private final ToolMetrics metrics;
-    private final ToolWaits waits;
+    private final McpSettings settings;
+    private final McpMetricsRecorder metrics;
+    private final McpLongPollRegistry waits;
 
-    public McpRoutes(Loop loop, String version, ToolSettings settings, ToolMetrics metrics, ToolWaits waits) {
+    public McpRoutes(Loop loop, String version, McpSettings settings, McpMetricsRecorder metrics, McpLongPollRegistry waits) {
         this.loop = loop;
         this.server = object().put("name", "synap").put("version", version);
         this.settings = settings;
@@ -46,8 +46,8 @@ public final class McpRoutes implements LiveTransport {
     }
 
     @Override
-    public List<Route> joinedWith(List<Route> routes, List<LivePath> paths) {
-        Route own = Route.post("/mcp", this::handle)
+    public List<HttpRoute> joinedWith(List<HttpRoute> routes, List<SubscriptionRoute> paths) {
+        HttpRoute own = HttpRoute.post("/mcp", this::handle)
                 .command("server.mcp")
                 .query("read_only?:boolean tools?:string")
                 .answers("jsonrpc:string id?:any result?:object error?:any");
@@ -59,12 +59,12 @@ public final class McpRoutes implements LiveTransport {
         return Future.succeededFuture();
     }
 
-    private void handle(Exchange exchange) {
-        Predicate<Tool> offered = offered(exchange);
+    private void handle(HttpServerExchange exchange) {
+        Predicate<McpTool> offered = offered(exchange);
         JsonNode message = MissingNode.getInstance();
         try {
             message = parse(exchange);
-            RpcRequest request = RpcRequest.read(message, exchange::header, server);
+            JsonRpcRequest request = JsonRpcRequest.read(message, exchange::header, server);
             if (request.isNotification()) {
                 if (request.method().equals("notifications/cancelled")) {
                     waits.cancel(exchange.identity(), request.params().path("requestId"));
@@ -77,67 +77,67 @@ public final class McpRoutes implements LiveTransport {
             } else {
                 exchange.out().raw(request.response(answer(request, offered.and(tool -> mayUse(exchange, tool)))));
             }
-        } catch (RpcException wrong) {
+        } catch (JsonRpcException wrong) {
             exchange.status(wrong.status())
                     .out()
-                    .raw(wrong.response(RpcRequest.idOf(message)).toString().getBytes(UTF_8));
+                    .raw(wrong.response(JsonRpcRequest.idOf(message)).toString().getBytes(UTF_8));
         }
     }
 
-    private static JsonNode parse(Exchange exchange) {
+    private static JsonNode parse(HttpServerExchange exchange) {
         try {
             return exchange.json();
         } catch (SynapException malformed) {
-            throw new RpcException(400, RpcException.PARSE_ERROR, String.valueOf(malformed.getMessage()));
+            throw new JsonRpcException(400, JsonRpcException.PARSE_ERROR, String.valueOf(malformed.getMessage()));
         }
     }
 
     /** The tools that the options in the URL leave. */
-    private static Predicate<Tool> offered(Exchange exchange) {
+    private static Predicate<McpTool> offered(HttpServerExchange exchange) {
         boolean readOnly = exchange.query().flag("read_only");
-        Predicate<Tool> chosen = switch (exchange.query().textOrNull("tools")) {
+        Predicate<McpTool> chosen = switch (exchange.query().textOrNull("tools")) {
             case null -> _ -> true;
-            case "logs" -> tool -> tool.command().family() == Family.LOGS;
-            case "data" -> tool -> tool.command().family() != Family.LOGS;
-            default -> throw Fields.invalid("query parameter 'tools' must be logs or data");
+            case "logs" -> tool -> tool.command().family() == CommandFamily.LOGS;
+            case "data" -> tool -> tool.command().family() != CommandFamily.LOGS;
+            default -> throw JsonObjectReader.invalid("query parameter 'tools' must be logs or data");
         };
         return chosen.and(tool -> !readOnly || !tool.command().writes());
     }
 
     /** Whether the caller could execute the tool's command with some arguments. It does not count in the caller's quota. */
-    private boolean mayUse(Exchange exchange, Tool tool) {
+    private boolean mayUse(HttpServerExchange exchange, McpTool tool) {
         CommandSpec command = tool.command();
-        return (settings.logsEnabled() || command.family() != Family.LOGS)
-                && (loop.node().role() != Role.REPLICA || !command.writes())
+        return (settings.logsEnabled() || command.family() != CommandFamily.LOGS)
+                && (loop.node().role() != ReplicationRole.REPLICA || !command.writes())
                 && command.admits(exchange.identity());
     }
 
-    private ObjectNode answer(RpcRequest request, Predicate<Tool> usable) {
-        Stream<Resource> resources = Tools.RESOURCES.stream().filter(each -> usable.test(each.tool()));
+    private ObjectNode answer(JsonRpcRequest request, Predicate<McpTool> usable) {
+        Stream<McpResource> resources = McpToolCatalogue.RESOURCES.stream().filter(each -> usable.test(each.tool()));
         return switch (request.method()) {
             case "server/discover" ->
                 request.cacheable(
-                        introduction().putPOJO("supportedVersions", RpcRequest.REVISIONS), LISTS_CACHED_MILLIS);
+                        introduction().putPOJO("supportedVersions", JsonRpcRequest.REVISIONS), LISTS_CACHED_MILLIS);
             case "tools/list" ->
-                list(request, "tools", Tools.ALL.stream().filter(usable).map(Tool::definition));
+                list(request, "tools", McpToolCatalogue.ALL.stream().filter(usable).map(McpTool::definition));
             case "resources/list" ->
                 list(
                         request,
                         "resources",
-                        resources.filter(each -> !each.isTemplate()).map(Resource::definition));
+                        resources.filter(each -> !each.isTemplate()).map(McpResource::definition));
             case "resources/templates/list" ->
                 list(
                         request,
                         "resourceTemplates",
-                        resources.filter(Resource::isTemplate).map(Resource::definition));
+                        resources.filter(McpResource::isTemplate).map(McpResource::definition));
             case String method when method.equals("initialize") && !request.stateless() -> initialize(request);
             case String method when method.equals("ping") && !request.stateless() -> object();
             default -> throw request.unknownMethod();
         };
     }
 
-    private ObjectNode initialize(RpcRequest request) {
-        List<String> revisions = RpcRequest.WITH_HANDSHAKE;
+    private ObjectNode initialize(JsonRpcRequest request) {
+        List<String> revisions = JsonRpcRequest.WITH_HANDSHAKE;
         String wanted = request.text("protocolVersion");
         return introduction()
                 .put("protocolVersion", revisions.contains(wanted) ? wanted : revisions.getFirst())
@@ -150,9 +150,9 @@ public final class McpRoutes implements LiveTransport {
         return result;
     }
 
-    private static ObjectNode list(RpcRequest request, String name, Stream<ObjectNode> definitions) {
+    private static ObjectNode list(JsonRpcRequest request, String name, Stream<ObjectNode> definitions) {
         if (!request.params().path("cursor").asText("").isEmpty()) {
-            throw RpcRequest.invalid("the list has one page, so it takes no cursor");
+            throw JsonRpcRequest.invalid("the list has one page, so it takes no cursor");
         }
         ObjectNode result = object();
         ArrayNode all = result.putArray(name);
@@ -160,33 +160,33 @@ public final class McpRoutes implements LiveTransport {
         return request.cacheable(result, LISTS_CACHED_MILLIS);
     }
 
-    private void callTool(Exchange exchange, RpcRequest request, Predicate<Tool> offered) {
+    private void callTool(HttpServerExchange exchange, JsonRpcRequest request, Predicate<McpTool> offered) {
         String name = request.text("name");
-        Tool tool = Tools.ALL.stream()
+        McpTool tool = McpToolCatalogue.ALL.stream()
                 .filter(each -> each.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> RpcRequest.invalid("no tool '" + Fields.shorten(name) + "'; see tools/list"));
+                .orElseThrow(() -> JsonRpcRequest.invalid("no tool '" + JsonObjectReader.shorten(name) + "'; see tools/list"));
         if (!offered.test(tool)) {
-            throw RpcRequest.invalid("the options in this server's URL exclude the tool '" + name + "'");
+            throw JsonRpcRequest.invalid("the options in this server's URL exclude the tool '" + name + "'");
         }
         JsonNode arguments = request.params().path("arguments");
-        if (!RpcRequest.isObjectOrNothing(arguments)) {
-            throw RpcRequest.invalid("params.arguments must be an object");
+        if (!JsonRpcRequest.isObjectOrNothing(arguments)) {
+            throw JsonRpcRequest.invalid("params.arguments must be an object");
         }
         exchange.endsWaitsAt(() -> waits.add(exchange.identity(), request.id()));
-        new ToolCall(exchange, request, tool, metrics, settings)
+        new McpToolCall(exchange, request, tool, metrics, settings)
                 .start(loop.commands(), arguments.isObject() ? arguments : object());
     }
 
-    private void readResource(Exchange exchange, RpcRequest request, Predicate<Tool> offered) {
+    private void readResource(HttpServerExchange exchange, JsonRpcRequest request, Predicate<McpTool> offered) {
         String uri = request.text("uri");
-        if (uri.length() > Resource.URI_CHARS_MAX) {
-            throw RpcRequest.invalid("a URI has at most " + Resource.URI_CHARS_MAX + " characters");
+        if (uri.length() > McpResource.URI_CHARS_MAX) {
+            throw JsonRpcRequest.invalid("a URI has at most " + McpResource.URI_CHARS_MAX + " characters");
         }
-        for (Resource each : Tools.RESOURCES) {
+        for (McpResource each : McpToolCatalogue.RESOURCES) {
             ObjectNode arguments = offered.test(each.tool()) ? each.arguments(uri) : null;
             if (arguments != null) {
-                new ToolCall(exchange, request, each.tool(), metrics, settings).start(loop.commands(), arguments);
+                new McpToolCall(exchange, request, each.tool(), metrics, settings).start(loop.commands(), arguments);
                 return;
             }
         }

@@ -1,5 +1,5 @@
 /**
- * The Model Context Protocol over HTTP, for assistants. Each {@link io.synap.server.mcp.Tool} executes one command of the
+ * The Model Context Protocol over HTTP, for assistants. Each {@link io.synap.server.mcp.McpTool} executes one command of the
  * catalogue as its caller, and shows the result within a budget of tokens.
  */
 @NullMarked

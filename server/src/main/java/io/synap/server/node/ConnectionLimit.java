@@ -39,35 +39,35 @@ public final class ConnectionLimit {
     public static int measure(long logFiles) {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             long others = system.getOpenFileDescriptorCount() - OPEN.get();
-            byFiles = roomByFiles(system.getMaxFileDescriptorCount(), others + logFiles);
-            byHeap = roomByHeap(Runtime.getRuntime().maxMemory());
+            byFiles = capacityByFiles(system.getMaxFileDescriptorCount(), others + logFiles);
+            byHeap = capacityByHeap(Runtime.getRuntime().maxMemory());
         }
         return max();
     }
 
-    static int roomByHeap(long heapBytes) {
+    static int capacityByHeap(long heapBytes) {
         long room = Math.max(LEAST_BY_HEAP, (heapBytes - OTHER_HEAP_BYTES) / HEAP_BYTES_EACH);
         return (int) Math.min(Integer.MAX_VALUE, room);
     }
 
     /** @param filesMax not positive if there is no limit */
-    static int roomByFiles(long filesMax, long others) {
+    static int capacityByFiles(long filesMax, long others) {
         return filesMax <= 0
                 ? Integer.MAX_VALUE
                 : (int) Math.min(Integer.MAX_VALUE, filesMax - others - RESERVED_FILES);
     }
 
     /** Counts a new connection. Returns by how many the limit is exceeded, 0 if it is not. */
-    public static int opened(Node node) {
+    public static int opened(DataNode node) {
         return Math.max(0, OPEN.incrementAndGet() - Math.min(byFiles / filesEach(node), byHeap));
     }
 
     /** A member of a cluster can open a connection for each client: to its leader, and to that of each other group. */
-    private static int filesEach(Node node) {
+    private static int filesEach(DataNode node) {
         if (node.leadership() == null) {
             return 1;
         }
-        return (node.role() == Role.PRIMARY ? 1 : 2) + node.groups().others().size();
+        return (node.role() == ReplicationRole.PRIMARY ? 1 : 2) + node.groups().others().size();
     }
 
     /** Counts the end of a connection. */

@@ -1,6 +1,6 @@
 package io.synap.server.node;
 
-import io.synap.engine.record.RecordState;
+import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
@@ -26,17 +26,17 @@ public final class FeatureLevel {
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
     private static final String RECORD = "feature-level";
 
-    private final Records records;
+    private final SystemRecordService records;
 
     /** The highest level that a use has asked for. Guarded by this. No use raises the level before {@link #raiseAtFirstUse}. */
-    private int asked = Integer.MAX_VALUE;
+    private int requestedLevel = Integer.MAX_VALUE;
 
     private volatile int level = 1;
 
     /** See {@link #confirm}. */
     private volatile int confirmed;
 
-    FeatureLevel(Records records) {
+    FeatureLevel(SystemRecordService records) {
         this.records = records;
     }
 
@@ -58,8 +58,8 @@ public final class FeatureLevel {
             throw new SynapException(ErrorCode.FEATURE_NOT_READY);
         }
         synchronized (this) {
-            if (wanted > Math.max(asked, level)) {
-                asked = wanted;
+            if (wanted > Math.max(requestedLevel, level)) {
+                requestedLevel = wanted;
                 raise(wanted);
             }
         }
@@ -67,7 +67,7 @@ public final class FeatureLevel {
 
     /** For a server without a cluster. Until it stores something of a higher level, an earlier version can still open its data. */
     public synchronized void raiseAtFirstUse() {
-        asked = 0;
+        requestedLevel = 0;
     }
 
     /** Lets a leader {@link #use} a level that all members have confirmed, while its {@link #raise} is being committed. */
@@ -82,7 +82,7 @@ public final class FeatureLevel {
 
     /** Lets all members use a level that they understand. Only for the leader, or a server without a cluster. */
     public void raise(int next) {
-        records.put(RECORD, Bytes.utf8(Integer.toString(next)), Records.ANY_VERSION)
+        records.put(RECORD, Bytes.utf8(Integer.toString(next)), SystemRecordService.ANY_VERSION)
                 .exceptionally(failed -> {
                     LOG.warn("the feature level stays {}: {}", level, failed.getMessage());
                     raiseAtFirstUse();
@@ -105,7 +105,7 @@ public final class FeatureLevel {
     }
 
     private void read(IntConsumer listener) {
-        RecordState record = records.get(RECORD);
+        SystemRecordState record = records.get(RECORD);
         if (record != null) {
             int next = Integer.parseInt(new String(record.value().toArray(), StandardCharsets.UTF_8));
             listener.accept(next);

@@ -2,7 +2,7 @@ package io.synap.server.node;
 
 import io.synap.engine.Shard;
 import io.synap.engine.ShardLock;
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 
 /**
  * The keys of a database, without those whose deadline has passed. Immutable.
@@ -13,14 +13,14 @@ public record KeyCounts(long keys, long expiring) {
     /** Never waits for a script: in a shard that one holds, expired keys count until they are removed. */
     public static KeyCounts of(ShardReader reader, int database) {
         // A transaction holds locks, so it may not wait for others.
-        int unless = reader.isInUnit() ? ShardLock.BRIEF : ShardLock.LONG;
+        int unless = reader.isInTransaction() ? ShardLock.BRIEF : ShardLock.LONG;
         long keys = 0;
         long expiring = 0;
-        for (int index = 0; index < Slots.SHARDS; index++) {
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = reader.node.shard(index);
             boolean locked = shard.databases().expiringKeyCount(database) > 0
                     && shard.isServed()
-                    && reader.node.role() != Role.LOADING
+                    && reader.node.role() != ReplicationRole.LOADING
                     && shard.locking().lockUnless(unless);
             try {
                 long expired = locked ? shard.databases().expiredKeyCount(database, reader.now) : 0;

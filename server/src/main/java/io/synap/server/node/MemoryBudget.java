@@ -6,7 +6,7 @@ import java.util.function.LongSupplier;
 /** The maximum size of all stored data, in logical bytes, and the eviction policy. Thread-safe. */
 public final class MemoryBudget {
     private final LongSupplier used;
-    private final LogsBudget logs = new LogsBudget(this);
+    private final LogsMemoryBudget logs = new LogsMemoryBudget(this);
     private volatile long maxBytes;
     private volatile EvictionPolicy policy;
     private volatile int familiesPercentMax = 100;
@@ -19,7 +19,7 @@ public final class MemoryBudget {
         this.policy = policy;
     }
 
-    public LogsBudget logs() {
+    public LogsMemoryBudget logs() {
         return logs;
     }
 

@@ -1,11 +1,11 @@
 package io.synap.server.node;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.server.notify.KeyEvent;
+import io.synap.server.notify.KeyspaceEventType;
 import java.util.Arrays;
 
 /** Several encoded operations that are executed as one. Confined to its owner, which clears and reuses it. */
@@ -27,14 +27,14 @@ public final class OperationBatch {
             byte type, int flags, long key, int keyLength, long value, int valueLength, long deadline, long argument) {
         long target = reserve(EncodedOperation.prefixLength(flags) + keyLength + (long) valueLength);
         long at = EncodedOperation.putPrefix(target, type, flags, keyLength, valueLength, deadline, argument);
-        Memory.copy(key, at, keyLength);
-        Memory.copy(value, at + keyLength, valueLength);
+        RawMemory.copy(key, at, keyLength);
+        RawMemory.copy(value, at + keyLength, valueLength);
     }
 
     /** Adds an encoded operation; it is copied. */
     public void add(long operation) {
         int length = EncodedOperation.length(operation);
-        Memory.copy(operation, reserve(length), length);
+        RawMemory.copy(operation, reserve(length), length);
     }
 
     /** Encodes and adds an operation. */
@@ -55,7 +55,7 @@ public final class OperationBatch {
     }
 
     /** Names the event of the operation that was added last. */
-    public void event(KeyEvent event) {
+    public void event(KeyspaceEventType event) {
         event.writeTo(operation(count - 1));
     }
 
@@ -63,7 +63,7 @@ public final class OperationBatch {
     long shards() {
         long shards = 0;
         for (int i = 0; i < count; i++) {
-            shards |= 1L << Node.shardIndex(operation(i));
+            shards |= 1L << DataNode.shardIndex(operation(i));
         }
         return shards;
     }

@@ -1,6 +1,6 @@
 package io.synap.server.node;
 
-import io.synap.server.node.Leadership.Server;
+import io.synap.server.node.LeaderTracker.Server;
 
 /** Where cluster clients of Redis reach a member. They expect an IPv6 address without brackets, also before a port. Stateless. */
 public final class RedisAddress {

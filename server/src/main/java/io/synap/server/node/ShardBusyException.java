@@ -14,11 +14,11 @@ import org.slf4j.LoggerFactory;
 public final class ShardBusyException extends SynapException {
     private static final Logger LOG = LoggerFactory.getLogger(ShardBusyException.class);
 
-    private final transient LongHolds holds;
+    private final transient LongScriptLocks holds;
 
     private final long leftNanos;
 
-    ShardBusyException(LongHolds holds, long leftNanos) {
+    ShardBusyException(LongScriptLocks holds, long leftNanos) {
         super(
                 ErrorCode.OVERLOADED,
                 "Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.");

@@ -1,46 +1,46 @@
 package io.synap.server.node;
 
-import io.synap.engine.Lookahead;
+import io.synap.engine.CpuCachePrefetcher;
 import io.synap.engine.Shard;
 import io.synap.engine.ShardLock;
-import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.EntryVisitor;
-import io.synap.engine.stream.Room;
-import io.synap.protocol.Slots;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.ValueType;
-import io.synap.server.notify.KeyEvent;
-import io.synap.server.notify.NotificationRecorder;
-import io.synap.server.time.NodeTime;
+import io.synap.server.notify.KeyspaceEventType;
+import io.synap.server.notify.KeyspaceNotificationRecorder;
+import io.synap.server.time.NodeClock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of an {@link Access}. Confined to the thread that uses it.
+ * The reads of an {@link ShardAccessor}. Confined to the thread that uses it.
  *
  * <p>A reader locks one shard at a time: every {@code open…} and {@code peek…} must be followed by {@link #close}, in a
  * finally block.
  */
-public abstract sealed class ShardReader permits ShardHolder {
-    final Node node;
-    final LogProgress progress;
-    Unit unit;
-    /** That of {@link #unit}. */
-    NotificationRecorder notices;
+public abstract sealed class ShardReader permits TransactionalShardAccessor {
+    final DataNode node;
+    final LogPositionTracker progress;
+    ShardTransaction transaction;
+    /** That of {@link #transaction}. */
+    KeyspaceNotificationRecorder notifications;
     /** Whether the thread may wait for a shard that is held for long; an event loop may not. */
-    boolean isPatient = true;
-    /** See {@link Node#newAccessForMetrics}. */
+    boolean mayBlock = true;
+    /** See {@link DataNode#newAccessForMetrics}. */
     boolean visits;
     /** The time of the current batch. */
     long now;
 
-    private final BatchTime time;
-    private final KeyScan keys;
+    private final BatchClock time;
+    private final CrossShardKeyScanner keys;
     private @Nullable Shard open;
-    private @Nullable KeyEvent event;
+    private @Nullable KeyspaceEventType event;
     private int database;
 
     /** The shards that the present command has used by a name; bit i is shard i. */
@@ -55,16 +55,16 @@ public abstract sealed class ShardReader permits ShardHolder {
     /** The shards that it has asked for without success. */
     private long refused;
 
-    /** See {@link #bar}. */
-    private long barred;
+    /** See {@link #fenceShards}. */
+    private long fencedShards;
 
-    ShardReader(Node node) {
+    ShardReader(DataNode node) {
         this.node = node;
-        this.time = new BatchTime(node.time());
-        this.progress = new LogProgress(node);
-        this.keys = new KeyScan(node, progress, this);
-        this.unit = new Unit(node);
-        this.notices = unit.notices;
+        this.time = new BatchClock(node.time());
+        this.progress = new LogPositionTracker(node);
+        this.keys = new CrossShardKeyScanner(node, progress, this);
+        this.transaction = new ShardTransaction(node);
+        this.notifications = transaction.notifications;
     }
 
     void readClock() {
@@ -82,7 +82,7 @@ public abstract sealed class ShardReader permits ShardHolder {
     }
 
     /** Names the event of the next operation of this command, for notifications and the change feed. */
-    public void event(KeyEvent next) {
+    public void event(KeyspaceEventType next) {
         event = next;
     }
 
@@ -108,7 +108,7 @@ public abstract sealed class ShardReader permits ShardHolder {
         }
     }
 
-    /** The time of the current batch, on the scale of all times in the state. See {@link NodeTime}. */
+    /** The time of the current batch, on the scale of all times in the state. See {@link NodeClock}. */
     public long now() {
         return now;
     }
@@ -124,21 +124,21 @@ public abstract sealed class ShardReader permits ShardHolder {
     }
 
     /** Prefetches memory for the keys of the next operations. */
-    public Lookahead newLookahead() {
-        return new Lookahead(node.engine());
+    public CpuCachePrefetcher newLookahead() {
+        return new CpuCachePrefetcher(node.engine());
     }
 
     /**
      * Locks the shard of a name and returns it. {@link #close} must follow.
      *
-     * @throws ShardAwayException if this node does not serve it; then no shard is locked
+     * @throws ShardNotServedException if this node does not serve it; then no shard is locked
      */
     public Shard open(long name, int length) {
         return opened(lockNamed(name, length));
     }
 
     private Shard lockNamed(long name, int length) {
-        int index = Slots.shardOf(name, length);
+        int index = HashSlots.shardOf(name, length);
         used |= 1L << index;
         return lockServed(index);
     }
@@ -147,7 +147,7 @@ public abstract sealed class ShardReader permits ShardHolder {
     final Shard lockServed(int index) {
         Shard shard = node.shard(index);
         while (true) {
-            if (shard.isServed() && (barred & 1L << index) == 0) {
+            if (shard.isServed() && (fencedShards & 1L << index) == 0) {
                 acquire(shard);
                 if (shard.isServed()) {
                     return shard;
@@ -164,33 +164,33 @@ public abstract sealed class ShardReader permits ShardHolder {
      * @throws ShardBusyException if a script holds it
      */
     final void acquire(Shard shard) {
-        if (unit.depth != 0) {
-            unit.locks.takeMore(1L << shard.index());
+        if (transaction.depth != 0) {
+            transaction.locks.takeMore(1L << shard.index());
         }
         if (visits) {
             shard.locking().visit();
-        } else if (!shard.locking().lockUnless(isPatient ? Integer.MAX_VALUE : ShardLock.LONG)) {
-            throw node.holds().busy();
+        } else if (!shard.locking().lockUnless(mayBlock ? Integer.MAX_VALUE : ShardLock.LONG)) {
+            throw node.longScriptLocks().busy();
         }
-        shard.show(database);
+        shard.selectDatabase(database);
     }
 
-    /** Whether {@link Access#begin} was called, and not yet {@link Access#commit}. */
-    public boolean isInUnit() {
-        return unit.depth != 0;
+    /** Whether {@link ShardAccessor#begin} was called, and not yet {@link ShardAccessor#commit}. */
+    public boolean isInTransaction() {
+        return transaction.depth != 0;
     }
 
     /** Enqueues the recorded notifications, unless a transaction does so at its end. */
-    final void commitNotices(int shard) {
-        if (unit.depth == 0) {
-            notices.commit(progress.seen(shard));
+    final void commitNotifications(int shard) {
+        if (transaction.depth == 0) {
+            notifications.commit(progress.seen(shard));
         }
     }
 
     /**
      * Checks that this node serves a set of shards; bit i is shard i. Without their locks that can change at any time.
      *
-     * @throws SynapException {@link ShardAwayException}, or CROSS_SLOT if they are in several groups
+     * @throws SynapException {@link ShardNotServedException}, or CROSS_SLOT if they are in several groups
      */
     public void ensureServed(long shards) {
         ensureServed(shards, -1);
@@ -207,9 +207,9 @@ public abstract sealed class ShardReader permits ShardHolder {
                 }
             }
         }
-        if ((shards & barred) != 0) {
+        if ((shards & fencedShards) != 0) {
             refused = shards;
-            throw ShardAwayException.moving(Long.numberOfTrailingZeros(shards & barred));
+            throw ShardNotServedException.moving(Long.numberOfTrailingZeros(shards & fencedShards));
         }
         used |= shards;
     }
@@ -233,8 +233,8 @@ public abstract sealed class ShardReader permits ShardHolder {
     }
 
     /** Treats shards as moving until the next call, because earlier requests of the client for them are in another group. */
-    public void bar(long shards) {
-        barred = shards;
+    public void fenceShards(long shards) {
+        fencedShards = shards;
     }
 
     /** The shards that the present command has asked for without success; bit i is shard i. */
@@ -273,7 +273,7 @@ public abstract sealed class ShardReader permits ShardHolder {
 
     /** The results depend on all that was executed until now. */
     public void observeAll() {
-        for (int index = 0; index < Slots.SHARDS; index++) {
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
             progress.observe(index);
         }
     }
@@ -290,7 +290,7 @@ public abstract sealed class ShardReader permits ShardHolder {
         if (shard == null) {
             throw new IllegalStateException("no shard is open");
         }
-        shard.show(database);
+        shard.selectDatabase(database);
         return shard;
     }
 
@@ -336,27 +336,27 @@ public abstract sealed class ShardReader permits ShardHolder {
      */
     public long findLocked(long key, int keyLength, ValueType type) {
         long entry = findLocked(key, keyLength);
-        if (!hasType(shard(Slots.shardOf(key, keyLength)), entry, key, keyLength, type)) {
+        if (!hasType(shard(HashSlots.shardOf(key, keyLength)), entry, key, keyLength, type)) {
             throw new SynapException(ErrorCode.WRONG_TYPE);
         }
         return entry;
     }
 
     private boolean hasType(Shard shard, long entry, long key, int keyLength, ValueType type) {
-        return entry != 0 ? Entry.type(entry) == type : rooms().find(shard, key, keyLength) == null;
+        return entry != 0 ? KeyValueEntry.type(entry) == type : rooms().find(shard, key, keyLength) == null;
     }
 
     /** Whether a shard that this accessor has locked has a key, or a room that counts as one. */
     public boolean existsLocked(long key, int keyLength) {
         return findLocked(key, keyLength) != 0
-                || rooms().find(shard(Slots.shardOf(key, keyLength)), key, keyLength) != null;
+                || rooms().find(shard(HashSlots.shardOf(key, keyLength)), key, keyLength) != null;
     }
 
     /** The rules for rooms as keys. */
-    public abstract RoomKeys rooms();
+    public abstract RoomKeyspaceAdapter rooms();
 
     /** Locks the shard of a room, and returns the room; null if it is absent or expired. {@link #close} must follow. */
-    public @Nullable Room openRoom(long name, int length) {
+    public @Nullable StreamRoom openRoom(long name, int length) {
         return open(name, length).streams().find(name, length, now);
     }
 
@@ -367,7 +367,7 @@ public abstract sealed class ShardReader permits ShardHolder {
 
     /** Whether a key exists. Locks its shard, without an effect on the key's access statistics. */
     public boolean isPresent(long key, int keyLength) {
-        Shard shard = node.shard(Slots.shardOf(key, keyLength));
+        Shard shard = node.shard(HashSlots.shardOf(key, keyLength));
         acquire(shard);
         try {
             return shard.peek(key, keyLength, now) != 0;
@@ -379,15 +379,15 @@ public abstract sealed class ShardReader permits ShardHolder {
     /** A shard by its index, to be read while this accessor has locked it. */
     public Shard shard(int index) {
         Shard shard = node.shard(index);
-        if ((unit.locks.held() & 1L << index) != 0) {
-            shard.show(database);
+        if ((transaction.locks.held() & 1L << index) != 0) {
+            shard.selectDatabase(database);
         }
         return shard;
     }
 
     /** Finds an entry in a shard that this accessor has locked; 0 if it is absent. */
     public long findLocked(long key, int keyLength) {
-        return shard(Slots.shardOf(key, keyLength)).find(key, keyLength, now);
+        return shard(HashSlots.shardOf(key, keyLength)).find(key, keyLength, now);
     }
 
     /**
@@ -399,7 +399,7 @@ public abstract sealed class ShardReader permits ShardHolder {
     }
 
     /** As {@link #scan(long, int, EntryVisitor)}, and visits the rooms that count as keys too. */
-    public long scan(long cursor, int countHint, EntryVisitor visitor, Consumer<Room> roomVisitor) {
+    public long scan(long cursor, int countHint, EntryVisitor visitor, Consumer<StreamRoom> roomVisitor) {
         return keys.scan(cursor, countHint, now, visitor, roomVisitor);
     }
 
@@ -410,7 +410,7 @@ public abstract sealed class ShardReader permits ShardHolder {
         }
         // What is counted must be safe before the client sees it.
         long sum = 0;
-        for (int index = 0; index < Slots.SHARDS; index++) {
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
             sum += openAt(index).databases().liveKeyCount(database, now);
             close();
         }
@@ -423,27 +423,27 @@ public abstract sealed class ShardReader permits ShardHolder {
     }
 
     /** As {@link #randomEntry(long, EntryVisitor)}; it can also visit a room that counts as a key. */
-    public void randomEntry(long random, EntryVisitor visitor, Consumer<Room> roomVisitor) {
+    public void randomEntry(long random, EntryVisitor visitor, Consumer<StreamRoom> roomVisitor) {
         keys.random(random, now, visitor, roomVisitor);
     }
 
     /** Whether notifications of missed keys are subscribed to. */
-    public boolean tellsMisses() {
-        return notices.wantsMisses();
+    public boolean notifiesMisses() {
+        return notifications.wantsMisses();
     }
 
     /** Reports that a key was read and does not exist. The key's shard must be locked by this accessor. */
     public void missed(long key, int keyLength) {
-        if (tellsMisses()) {
-            int index = Slots.shardOf(key, keyLength);
-            notices.missed(node.shard(index), database, key, keyLength, now);
-            commitNotices(index);
+        if (notifiesMisses()) {
+            int index = HashSlots.shardOf(key, keyLength);
+            notifications.missed(node.shard(index), database, key, keyLength, now);
+            commitNotifications(index);
         }
     }
 
     /** The next write returns the old value to a client, so that an absent key counts as a miss. */
     public void readsOld() {
-        notices.readsOld();
+        notifications.readsOld();
     }
 
     /** The approximate number of queues. */
@@ -457,17 +457,17 @@ public abstract sealed class ShardReader permits ShardHolder {
     }
 
     /** Which shard groups serve which shards. */
-    public Groups groups() {
+    public ShardGroupTopology groups() {
         return node.groups();
     }
 
     /** Clients that wait for a queue or a room. */
-    public Waiters waiters() {
+    public BlockedClientRegistry waiters() {
         return node.waiters();
     }
 
     /** The messages that live subscriptions hold. */
-    public Deliveries deliveries() {
+    public UnackedDeliveryTracker deliveries() {
         return node.deliveries();
     }
 }

@@ -1,5 +1,5 @@
 /**
- * The node: all reads and writes of all transports go through {@link io.synap.server.node.Access}, which also checks
+ * The node: all reads and writes of all transports go through {@link io.synap.server.node.ShardAccessor}, which also checks
  * limits and durability.
  */
 @NullMarked

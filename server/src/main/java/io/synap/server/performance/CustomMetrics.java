@@ -2,7 +2,7 @@ package io.synap.server.performance;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.limit.Limit;
+import io.synap.server.limit.LimitHitCounter;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -57,7 +57,7 @@ public final class CustomMetrics {
             List<Double> values) {}
 
     /** A metric at one moment. The value of a counter or a gauge is the sum of its series. Immutable. */
-    public record Metric(String name, String type, String help, Map<SortedMap<String, String>, Distribution> series) {
+    public record Metric(String name, String type, String help, Map<SortedMap<String, String>, HistogramSnapshot> series) {
         /** The milliseconds of one unit; 0 unless it is a histogram of durations. */
         double unitMillis() {
             return type.equals(HISTOGRAM) ? unitMillisOf(name) : 0;
@@ -68,14 +68,14 @@ public final class CustomMetrics {
     private static final class Entry {
         final String type;
         final List<Double> buckets;
-        final Distribution empty;
-        final Map<SortedMap<String, String>, Distribution> series = new HashMap<>();
+        final HistogramSnapshot empty;
+        final Map<SortedMap<String, String>, HistogramSnapshot> series = new HashMap<>();
         String help = "Recorded by a client.";
 
         Entry(String type, List<Double> buckets) {
             this.type = type;
             this.buckets = buckets;
-            this.empty = Distribution.empty(array(buckets));
+            this.empty = HistogramSnapshot.empty(array(buckets));
         }
     }
 
@@ -101,20 +101,20 @@ public final class CustomMetrics {
      *
      * @throws SynapException INVALID_ARGUMENT or LIMIT_REACHED; nothing has changed then
      */
-    public Distribution record(Change change) {
+    public HistogramSnapshot record(Change change) {
         check(change);
         SortedMap<String, String> labels = labels(change.labels());
         double[] values = array(change.values());
         synchronized (this) {
             Entry entry = entry(change, metrics.get(change.name()));
-            Distribution before = entry.series.get(labels);
+            HistogramSnapshot before = entry.series.get(labels);
             if (before == null) {
                 if (seriesCount >= seriesMax) {
                     throw full("the custom metrics have " + seriesMax + " series (performance.custom_series_max)");
                 }
                 seriesCount++;
             }
-            Distribution after = (before == null || entry.type.equals(GAUGE) ? entry.empty : before).with(values);
+            HistogramSnapshot after = (before == null || entry.type.equals(GAUGE) ? entry.empty : before).with(values);
             entry.series.put(labels, after);
             entry.help = change.help().isBlank() ? entry.help : change.help().strip();
             metrics.put(change.name(), entry);
@@ -229,7 +229,7 @@ public final class CustomMetrics {
     }
 
     private static SynapException full(String reason) {
-        return Limit.CUSTOM_METRICS.refuses(
+        return LimitHitCounter.CUSTOM_METRICS.refuses(
                 new SynapException(ErrorCode.LIMIT_REACHED, reason + "; delete a metric first"));
     }
 

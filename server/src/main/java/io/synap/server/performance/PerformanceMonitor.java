@@ -1,14 +1,14 @@
 package io.synap.server.performance;
 
-import io.synap.analysis.alert.ServerFigures;
-import io.synap.analysis.export.PerformancePage;
-import io.synap.analysis.notification.Report;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.alert.ServerMetricSource;
+import io.synap.analysis.export.PerformanceHtmlReport;
+import io.synap.analysis.notification.AlertTransitionBatch;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.config.PerformanceConfig;
-import io.synap.server.node.Records;
-import io.synap.server.performance.Baselines.Baseline;
+import io.synap.server.node.SystemRecordService;
+import io.synap.server.performance.LatencyBaselines.Baseline;
 import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * <p>Methods that return a stage are for event loops: the monitor's thread does their work. Their results are maps, lists, texts
  * and numbers. They throw NOT_SUPPORTED if metrics are off, and TOO_MANY_REQUESTS.
  */
-public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
+public final class PerformanceMonitor implements ServerMetricSource, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PerformanceMonitor.class);
     private static final int STEPS = 6;
     private static final int HISTORY_MAX = 60 * STEPS;
@@ -59,19 +59,19 @@ public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
 
     private final PerformanceConfig config;
     private final boolean enabled;
-    private final Probe probe;
+    private final PerformanceProbe probe;
     private final Clock clock;
-    private final Consumer<Report> alerts;
-    private final Baselines baselines;
+    private final Consumer<AlertTransitionBatch> alerts;
+    private final LatencyBaselines baselines;
     private final CustomMetrics custom;
-    private final Semaphore places = new Semaphore(REQUESTS_MAX);
+    private final Semaphore permits = new Semaphore(REQUESTS_MAX);
     private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().name("synap-performance").daemon().factory());
 
     private volatile @Nullable Health health;
 
     // Guarded by this.
-    private final Deque<Window.Sample> samples = new ArrayDeque<>(List.of(Window.Sample.START));
+    private final Deque<SampleWindow.Sample> samples = new ArrayDeque<>(List.of(SampleWindow.Sample.START));
     private final Deque<Point> history = new ArrayDeque<>();
     private boolean isFailing;
 
@@ -83,16 +83,16 @@ public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
     public PerformanceMonitor(
             PerformanceConfig config,
             boolean enabled,
-            Probe probe,
-            Records records,
+            PerformanceProbe probe,
+            SystemRecordService records,
             Clock clock,
-            Consumer<Report> alerts) {
+            Consumer<AlertTransitionBatch> alerts) {
         this.config = config;
         this.enabled = enabled;
         this.probe = probe;
         this.clock = clock;
         this.alerts = alerts;
-        this.baselines = new Baselines(config, records);
+        this.baselines = new LatencyBaselines(config, records);
         this.custom = new CustomMetrics(config.customSeriesMax());
     }
 
@@ -106,18 +106,18 @@ public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
 
     synchronized void sample() {
         try {
-            Window step = new Window(samples.getLast(), read());
-            Probe.Reading now = step.to().server();
+            SampleWindow step = new SampleWindow(samples.getLast(), read());
+            PerformanceProbe.Reading now = step.to().server();
             samples.add(step.to());
             history.add(new Point(
                     step.to().millis(),
-                    Assessment.rounded(step.perSecond(step.requests())),
-                    Assessment.hundredths(step.cpuPercent()),
-                    Assessment.hundredths(step.loopPercent()),
-                    Assessment.hundredths(now.memory().percent()),
-                    Assessment.hundredths(now.data().percent()),
-                    Assessment.hundredths(now.disk().percent()),
-                    Assessment.hundredths(step.errorPercent())));
+                    PerformanceAssessment.rounded(step.perSecond(step.requests())),
+                    PerformanceAssessment.hundredths(step.cpuPercent()),
+                    PerformanceAssessment.hundredths(step.loopPercent()),
+                    PerformanceAssessment.hundredths(now.memory().percent()),
+                    PerformanceAssessment.hundredths(now.data().percent()),
+                    PerformanceAssessment.hundredths(now.disk().percent()),
+                    PerformanceAssessment.hundredths(step.errorPercent())));
             isFailing = false;
         } catch (RuntimeException failed) {
             if (!isFailing && !thread.isShutdown()) {
@@ -133,18 +133,18 @@ public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
         }
     }
 
-    private Window.Sample read() {
-        return new Window.Sample(clock.millis(), probe.read(), custom.all());
+    private SampleWindow.Sample read() {
+        return new SampleWindow.Sample(clock.millis(), probe.read(), custom.all());
     }
 
-    private synchronized Window window() {
+    private synchronized SampleWindow window() {
         ensureEnabled();
-        return new Window(samples.getFirst(), read());
+        return new SampleWindow(samples.getFirst(), read());
     }
 
-    private Assessment assess() {
-        Window window = window();
-        return new Assessment(config, window, baselines.all(window.to().custom()));
+    private PerformanceAssessment assess() {
+        SampleWindow window = window();
+        return new PerformanceAssessment(config, window, baselines.all(window.to().custom()));
     }
 
     private synchronized List<Point> history() {
@@ -158,19 +158,19 @@ public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
     }
 
     @Override
-    public List<Figure> figures() {
-        return assess().figures();
+    public List<Metric> metrics() {
+        return assess().metricValues();
     }
 
     @Override
-    public void reported(Report report) {
+    public void reported(AlertTransitionBatch report) {
         alerts.accept(report);
     }
 
     /** How many findings each metric has. Not for event loops. */
     public Map<String, Long> findings() {
         return assess().findings.stream()
-                .collect(Collectors.groupingBy(Assessment.Finding::metric, Collectors.counting()));
+                .collect(Collectors.groupingBy(PerformanceAssessment.Finding::metric, Collectors.counting()));
     }
 
     /** Everything: resources, operations, findings and history. */
@@ -183,13 +183,13 @@ public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
         return answer(this::document);
     }
 
-    /** The report as a page of HTML, for {@link PerformancePage#POLICY}. */
+    /** The report as a page of HTML, for {@link PerformanceHtmlReport#POLICY}. */
     public CompletionStage<String> page() {
-        return run(() -> CompletableFuture.completedFuture(PerformancePage.html(Json.MAPPER.valueToTree(document()))));
+        return run(() -> CompletableFuture.completedFuture(PerformanceHtmlReport.html(SnakeCaseJson.MAPPER.valueToTree(document()))));
     }
 
     private Map<String, Object> whole() {
-        Assessment now = assess();
+        PerformanceAssessment now = assess();
         Map<String, Object> all = head(now);
         all.put("resources", now.resources);
         all.put("findings", now.findings);
@@ -208,7 +208,7 @@ public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
     /** A few numbers without nesting. */
     public CompletionStage<Map<String, Object>> summary() {
         return answer(() -> {
-            Assessment now = assess();
+            PerformanceAssessment now = assess();
             Map<String, Object> all = head(now);
             now.resources.forEach(each -> all.put(each.name() + "_percent", each.percent()));
             all.put("finding_count", now.findings.size());
@@ -221,7 +221,7 @@ public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
         Health last = health;
         if (last == null || System.nanoTime() - last.nanos() > HEALTH_NANOS) {
             last = new Health(System.nanoTime(), answer(() -> {
-                Assessment now = assess();
+                PerformanceAssessment now = assess();
                 Map<String, Object> all = new LinkedHashMap<>(Map.of("status", now.status()));
                 all.put("resources", now.resources);
                 all.put("findings", now.findings);
@@ -233,14 +233,14 @@ public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
         return last.answer().thenApply(answer -> answer);
     }
 
-    private static Map<String, Object> head(Assessment now) {
-        Window window = now.window;
+    private static Map<String, Object> head(PerformanceAssessment now) {
+        SampleWindow window = now.window;
         Map<String, Object> head = new LinkedHashMap<>();
         head.put("status", now.status());
         head.put("time_ms", window.to().millis());
         head.put("window_ms", window.millis());
         head.put("requests", window.requests());
-        head.put("requests_per_second", Assessment.rounded(window.perSecond(window.requests())));
+        head.put("requests_per_second", PerformanceAssessment.rounded(window.perSecond(window.requests())));
         head.put("faults", window.faults());
         return head;
     }
@@ -302,13 +302,13 @@ public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
         return run(() -> {
             List<Baseline> captured = window().operations().entrySet().stream()
                     .filter(each ->
-                            operation == null ? !Baselines.mayWait(each.getKey()) : operation.equals(each.getKey()))
+                            operation == null ? !LatencyBaselines.mayWait(each.getKey()) : operation.equals(each.getKey()))
                     .filter(each -> each.getValue().values().count() >= config.samplesMin())
                     .map(each -> new Baseline(
                             each.getKey(),
                             Math.max(
                                     BASELINE_MILLIS_MIN,
-                                    Assessment.rounded(each.getValue().meanMillis())),
+                                    PerformanceAssessment.rounded(each.getValue().meanMillis())),
                             "captured"))
                     .toList();
             return baselines
@@ -342,7 +342,7 @@ public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
 
     private <T> CompletionStage<T> run(Supplier<CompletionStage<T>> work) {
         ensureEnabled();
-        if (!places.tryAcquire()) {
+        if (!permits.tryAcquire()) {
             throw new SynapException(
                     ErrorCode.TOO_MANY_REQUESTS, "too many requests to the performance monitor at once");
         }
@@ -350,16 +350,16 @@ public final class PerformanceMonitor implements ServerFigures, AutoCloseable {
             CompletableFuture<T> done =
                     CompletableFuture.supplyAsync(work, thread).thenCompose(stage -> stage);
             // The caller gets a copy, so that the permit is released also if it cancels.
-            return done.whenComplete((_, _) -> places.release()).copy();
+            return done.whenComplete((_, _) -> permits.release()).copy();
         } catch (RejectedExecutionException closed) {
-            places.release();
+            permits.release();
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
     }
 
     @SuppressWarnings("unchecked") // The names of a JSON object are texts.
     private static Map<String, Object> plain(Object value) {
-        Map<String, Object> plain = Json.MAPPER.convertValue(value, Map.class);
+        Map<String, Object> plain = SnakeCaseJson.MAPPER.convertValue(value, Map.class);
         removeNulls(plain);
         return plain;
     }

@@ -44,9 +44,9 @@ public final class Profiler {
     private static final int ALLOCATIONS_PER_SECOND = 500;
 
     /** The reader of a recording holds the stacks of two chunks on the heap, up to 10 KB for each sample. */
-    private static final int CHUNK_SAMPLES_MAX = Profile.heapShare(128 << 10, 2000);
+    private static final int CHUNK_SAMPLES_MAX = RecordedProfile.heapShare(128 << 10, 2000);
 
-    private final Sampler sampler;
+    private final JfrSampler sampler;
     private final Duration duration;
     private final boolean withCollapsed;
     private final CountDownLatch cancelled = new CountDownLatch(1);
@@ -54,9 +54,9 @@ public final class Profiler {
     /** @throws SynapException INVALID_ARGUMENT unless the event is cpu, java or alloc */
     public Profiler(String event, Duration duration, boolean withCollapsed) {
         this.sampler = switch (event) {
-            case "cpu" -> Sampler.ofCpu();
-            case "java" -> Sampler.EXECUTION;
-            case "alloc" -> Sampler.ALLOCATION;
+            case "cpu" -> JfrSampler.ofCpu();
+            case "java" -> JfrSampler.EXECUTION;
+            case "alloc" -> JfrSampler.ALLOCATION;
             default -> throw new SynapException(ErrorCode.INVALID_ARGUMENT, "'event' must be cpu, java or alloc");
         };
         this.duration = duration;
@@ -99,7 +99,7 @@ public final class Profiler {
     private byte[] profile() throws IOException, InterruptedException {
         Path file = Files.createTempFile("synap-profile-", ".jfr");
         try {
-            ensureRoom(file.toFile().getUsableSpace());
+            ensureDiskSpace(file.toFile().getUsableSpace());
             deepenStacks();
             Instant start;
             Duration recorded;
@@ -109,7 +109,7 @@ public final class Profiler {
                 start = recording.getStartTime();
                 recorded = Duration.between(start, recording.getStopTime());
             }
-            Profile profile = new Profile(sampler);
+            RecordedProfile profile = new RecordedProfile(sampler);
             profile.read(file);
             return profile.json(start, recorded, withCollapsed).toString().getBytes(StandardCharsets.UTF_8);
         } finally {
@@ -118,7 +118,7 @@ public final class Profiler {
     }
 
     /** The recorder ends the process if it cannot write. */
-    static void ensureRoom(long freeBytes) throws IOException {
+    static void ensureDiskSpace(long freeBytes) throws IOException {
         if (freeBytes < FREE_BYTES_MIN) {
             throw new IOException((freeBytes >> 20) + " MiB are free, but " + (FREE_BYTES_MIN >> 20) + " are needed");
         }
@@ -129,7 +129,7 @@ public final class Profiler {
         int cores = Runtime.getRuntime().availableProcessors();
         long intervalMillis = Math.max(INTERVAL_MILLIS_MIN, Math.ceilDiv(1000 * cores, CHUNK_SAMPLES_MAX));
         Duration chunk = Duration.ofMillis(
-                sampler == Sampler.ALLOCATION
+                sampler == JfrSampler.ALLOCATION
                         ? 1000L * CHUNK_SAMPLES_MAX / ALLOCATIONS_PER_SECOND
                         : CHUNK_SAMPLES_MAX * intervalMillis / cores);
         recording.setName("synap profile");

@@ -1,6 +1,6 @@
 package io.synap.server.pubsub;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -17,11 +17,11 @@ final class ChannelHash {
         long hash = length;
         int at = 0;
         for (; at + Long.BYTES <= length; at += Long.BYTES) {
-            hash = mix(hash, Memory.getLong(name + at));
+            hash = mix(hash, RawMemory.getLong(name + at));
         }
         long rest = 0;
         for (; at < length; at++) {
-            rest = rest << Byte.SIZE | Memory.getUnsignedByte(name + at);
+            rest = rest << Byte.SIZE | RawMemory.getUnsignedByte(name + at);
         }
         return finish(mix(hash, rest));
     }

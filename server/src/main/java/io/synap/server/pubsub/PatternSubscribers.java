@@ -11,30 +11,30 @@ import org.jspecify.annotations.Nullable;
  * of {@link SubscriptionIndex}, except that an event loop changes its own part. Read by any thread.
  */
 final class PatternSubscribers {
-    private static final QueueGroup[] NO_GROUPS = {};
+    private static final PubSubQueueGroup[] NO_GROUPS = {};
 
-    private final Pattern pattern;
+    private final ChannelPattern pattern;
     /** The order of creation. */
     private final long number;
 
-    private volatile @Nullable LocalSubscriptions[] loops = {};
+    private volatile @Nullable EventLoopSubscriptions[] loops = {};
 
     /** Null until there is a group; guarded by this. */
-    private @Nullable Map<String, QueueGroup> groupsByName;
+    private @Nullable Map<String, PubSubQueueGroup> groupsByName;
 
     /** The same groups for publishers; null after a change, until the next message. */
-    private volatile QueueGroup @Nullable [] groups = NO_GROUPS;
+    private volatile PubSubQueueGroup @Nullable [] groups = NO_GROUPS;
     /** Subscriptions outside groups. */
     private volatile int single;
     /** All subscriptions. */
     private volatile int count;
 
-    PatternSubscribers(Pattern pattern, long number) {
+    PatternSubscribers(ChannelPattern pattern, long number) {
         this.pattern = pattern;
         this.number = number;
     }
 
-    Pattern pattern() {
+    ChannelPattern pattern() {
         return pattern;
     }
 
@@ -52,13 +52,13 @@ final class PatternSubscribers {
         return single;
     }
 
-    QueueGroup[] groups() {
-        QueueGroup[] known = groups;
+    PubSubQueueGroup[] groups() {
+        PubSubQueueGroup[] known = groups;
         return known != null ? known : listGroups();
     }
 
-    private synchronized QueueGroup[] listGroups() {
-        QueueGroup[] all =
+    private synchronized PubSubQueueGroup[] listGroups() {
+        PubSubQueueGroup[] all =
                 groupsByName == null ? NO_GROUPS : groupsByName.values().toArray(NO_GROUPS);
         groups = all;
         return all;
@@ -66,46 +66,46 @@ final class PatternSubscribers {
 
     /** By the loop's index; null for a loop without subscriptions. */
     @Nullable
-    LocalSubscriptions[] loops() {
+    EventLoopSubscriptions[] loops() {
         return loops;
     }
 
     @Nullable
-    LocalSubscriptions of(PubSubLoop loop) {
-        @Nullable LocalSubscriptions[] all = loops;
+    EventLoopSubscriptions of(PubSubDispatcher loop) {
+        @Nullable EventLoopSubscriptions[] all = loops;
         return loop.index() < all.length ? all[loop.index()] : null;
     }
 
-    private LocalSubscriptions makeFor(PubSubLoop loop) {
-        LocalSubscriptions known = of(loop);
+    private EventLoopSubscriptions makeFor(PubSubDispatcher loop) {
+        EventLoopSubscriptions known = of(loop);
         if (known != null) {
             return known;
         }
-        LocalSubscriptions made = new LocalSubscriptions(loop);
-        @Nullable LocalSubscriptions[] more = Arrays.copyOf(loops, Math.max(loops.length, loop.index() + 1));
+        EventLoopSubscriptions made = new EventLoopSubscriptions(loop);
+        @Nullable EventLoopSubscriptions[] more = Arrays.copyOf(loops, Math.max(loops.length, loop.index() + 1));
         more[loop.index()] = made;
         loops = more;
         return made;
     }
 
-    synchronized QueueGroup group(String name) {
+    synchronized PubSubQueueGroup group(String name) {
         if (groupsByName == null) {
             groupsByName = new LinkedHashMap<>(2);
         }
         return groupsByName.computeIfAbsent(name, _ -> {
             groups = null;
-            return new QueueGroup(pattern, name);
+            return new PubSubQueueGroup(pattern, name);
         });
     }
 
-    private synchronized void forget(QueueGroup group) {
+    private synchronized void forget(PubSubQueueGroup group) {
         Objects.requireNonNull(groupsByName).remove(group.name());
         groups = null;
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the index's lock.
-    void add(Subscription subscription) {
-        QueueGroup group = subscription.queueGroup();
+    void add(PubSubSubscription subscription) {
+        PubSubQueueGroup group = subscription.queueGroup();
         if (group == null) {
             makeFor(subscription.member().loop()).add(subscription);
             single++;
@@ -120,8 +120,8 @@ final class PatternSubscribers {
      * itself.
      */
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the index's lock.
-    boolean remove(Subscription subscription) {
-        QueueGroup group = subscription.queueGroup();
+    boolean remove(PubSubSubscription subscription) {
+        PubSubQueueGroup group = subscription.queueGroup();
         if (group == null) {
             single--;
         } else {

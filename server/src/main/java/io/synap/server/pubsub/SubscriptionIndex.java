@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * All subscriptions by their patterns. Thread-safe: changes take a lock for about a microsecond, searches take none.
  *
- * <p>Each event loop caches the result for a channel as a {@link Route}. A route is valid until a pattern, or a channel
+ * <p>Each event loop caches the result for a channel as a {@link ChannelRoute}. A route is valid until a pattern, or a channel
  * with the same stripe, gets its first subscription or loses its last one.
  */
 final class SubscriptionIndex {
@@ -26,8 +26,8 @@ final class SubscriptionIndex {
     private final Object lock = new Object();
     private final ConcurrentHashMap<String, PatternSubscribers> channels = new ConcurrentHashMap<>();
     private final ConcurrentHashMap<String, PatternSubscribers> shardChannels = new ConcurrentHashMap<>();
-    private final LevelTrie levels = new LevelTrie();
-    private final GlobTable globs = new GlobTable();
+    private final WildcardSubscriptionTrie levels = new WildcardSubscriptionTrie();
+    private final GlobSubscriptionIndex globs = new GlobSubscriptionIndex();
     private final AtomicLongArray channelChanges = new AtomicLongArray(STRIPES);
     private final int subscriptionsMax;
     private volatile long patternChanges;
@@ -45,14 +45,14 @@ final class SubscriptionIndex {
     /** Adds a subscription; null if the limit is reached. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
     @Nullable
-    Subscription add(Pattern pattern, Making making) {
+    PubSubSubscription add(ChannelPattern pattern, Making making) {
         synchronized (lock) {
             if (weight + weight(pattern) > subscriptionsMax) {
                 return null;
             }
             PatternSubscribers known = get(pattern);
             PatternSubscribers subscribers = known == null ? new PatternSubscribers(pattern, created++) : known;
-            Subscription made = making.of(subscribers);
+            PubSubSubscription made = making.of(subscribers);
             subscribers.add(made);
             subscriptions++;
             weight += weight(pattern);
@@ -66,16 +66,16 @@ final class SubscriptionIndex {
 
     /** Creates a subscription under the lock. */
     interface Making {
-        Subscription of(PatternSubscribers subscribers);
+        PubSubSubscription of(PatternSubscribers subscribers);
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
-    void remove(Subscription subscription) {
+    void remove(PubSubSubscription subscription) {
         synchronized (lock) {
             subscriptions--;
             weight -= weight(subscription.pattern());
             if (subscription.subscribers().remove(subscription)) {
-                Pattern pattern = subscription.pattern();
+                ChannelPattern pattern = subscription.pattern();
                 forget(pattern);
                 changed(pattern, -1);
             }
@@ -83,11 +83,11 @@ final class SubscriptionIndex {
     }
 
     /** How many subscriptions one to this pattern counts for, since the limit protects the heap. */
-    private static int weight(Pattern pattern) {
+    private static int weight(ChannelPattern pattern) {
         return 1 + pattern.length() / LONG_NAME_BYTES + pattern.openLevels() / MANY_LEVELS;
     }
 
-    private @Nullable PatternSubscribers get(Pattern pattern) {
+    private @Nullable PatternSubscribers get(ChannelPattern pattern) {
         return switch (pattern.kind()) {
             case CHANNEL -> channels.get(pattern.latin1());
             case SHARD_CHANNEL -> shardChannels.get(pattern.latin1());
@@ -97,7 +97,7 @@ final class SubscriptionIndex {
     }
 
     private void put(PatternSubscribers subscribers) {
-        Pattern pattern = subscribers.pattern();
+        ChannelPattern pattern = subscribers.pattern();
         switch (pattern.kind()) {
             case CHANNEL -> channels.put(pattern.latin1(), subscribers);
             case SHARD_CHANNEL -> shardChannels.put(pattern.latin1(), subscribers);
@@ -106,7 +106,7 @@ final class SubscriptionIndex {
         }
     }
 
-    private void forget(Pattern pattern) {
+    private void forget(ChannelPattern pattern) {
         switch (pattern.kind()) {
             case CHANNEL -> channels.remove(pattern.latin1());
             case SHARD_CHANNEL -> shardChannels.remove(pattern.latin1());
@@ -116,7 +116,7 @@ final class SubscriptionIndex {
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
-    private void changed(Pattern pattern, int patterns) {
+    private void changed(ChannelPattern pattern, int patterns) {
         if (pattern.isExact()) {
             channelChanges.incrementAndGet(stripe(ChannelHash.of(pattern.bytes())));
         } else {
@@ -134,10 +134,10 @@ final class SubscriptionIndex {
      *
      * @param hash as {@link ChannelHash} computes it
      */
-    Route find(byte[] channel, int hash, boolean sharded) {
+    ChannelRoute find(byte[] channel, int hash, boolean sharded) {
         long patternsBefore = patternChanges;
         long channelsBefore = channelChanges.get(stripe(hash));
-        String text = Pattern.latin1(channel);
+        String text = ChannelPattern.latin1(channel);
         List<PatternSubscribers> found = new ArrayList<>();
         if (!sharded) {
             levels.find(text, found);
@@ -149,10 +149,10 @@ final class SubscriptionIndex {
             found.addFirst(own);
         }
         PatternSubscribers[] patterns = found.isEmpty() ? NOBODY : found.toArray(NOBODY);
-        return new Route(channel, sharded, hash, patterns, patternsBefore, channelsBefore);
+        return new ChannelRoute(channel, sharded, hash, patterns, patternsBefore, channelsBefore);
     }
 
-    boolean isCurrent(Route route) {
+    boolean isCurrent(ChannelRoute route) {
         return route.patternChanges() == patternChanges
                 && route.channelChanges() == channelChanges.get(stripe(route.hash()));
     }
@@ -173,7 +173,7 @@ final class SubscriptionIndex {
     /** The subscriptions to a channel by its name; null if there are none. */
     @Nullable
     PatternSubscribers ofChannel(byte[] channel, boolean sharded) {
-        return (sharded ? shardChannels : channels).get(Pattern.latin1(channel));
+        return (sharded ? shardChannels : channels).get(ChannelPattern.latin1(channel));
     }
 
     int channelCount(boolean sharded) {

@@ -1,16 +1,16 @@
 package io.synap.server.replica;
 
-import io.synap.replication.clock.KeptTime;
-import io.synap.replication.copy.IncomingCopy;
+import io.synap.replication.clock.PersistedClock;
+import io.synap.replication.copy.FullSyncReceiver;
 import io.synap.replication.log.RecordBuilder;
 import io.synap.replication.shipping.ClientPorts;
-import io.synap.replication.shipping.Follower;
-import io.synap.replication.shipping.ReplicaNode;
+import io.synap.replication.shipping.ReplicationReceiver;
+import io.synap.replication.shipping.ReplicaCallbacks;
 import io.synap.replication.shipping.ReplicaOptions;
-import io.synap.replication.shipping.Source;
-import io.synap.replication.shipping.Timing;
-import io.synap.server.node.Node;
-import io.synap.server.node.Role;
+import io.synap.replication.shipping.ReplicationStorage;
+import io.synap.replication.shipping.ReplicationClocks;
+import io.synap.server.node.DataNode;
+import io.synap.server.node.ReplicationRole;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -19,25 +19,25 @@ import java.util.function.Function;
 
 /** Follows the primary on a thread of its own, and applies what it sends to the node. Thread-safe. */
 final class PrimaryLink {
-    private final Replication.Parts parts;
-    private final Node node;
+    private final ReplicationService.Dependencies parts;
+    private final DataNode node;
     private final PeerAddress address;
-    private final PeerClient client;
-    private final Follower follower;
-    private final StepThread thread;
+    private final PrimaryConnector client;
+    private final ReplicationReceiver receiver;
+    private final ReplicationThread thread;
     private volatile ClientPorts clientPorts = new ClientPorts(0, 0);
 
     /** @param optionsWithWake makes the options, with an action that wakes the thread */
     PrimaryLink(
-            Replication.Parts parts, Source source, Timing timing, Function<Runnable, ReplicaOptions> optionsWithWake) {
+            ReplicationService.Dependencies parts, ReplicationStorage source, ReplicationClocks timing, Function<Runnable, ReplicaOptions> optionsWithWake) {
         ReplicaOptions options = optionsWithWake.apply(this::wake);
         this.parts = parts;
         this.node = parts.node();
         this.address = PeerAddress.parse(options.following().primary());
-        this.client = new PeerClient(parts.vertx(), parts.tls(), address);
-        this.follower =
-                new Follower(source, new Replica(), options, timing, client::connect, node.role() == Role.REPLICA);
-        this.thread = new StepThread("synap-follower", follower::step, follower::close);
+        this.client = new PrimaryConnector(parts.vertx(), parts.tls(), address);
+        this.receiver =
+                new ReplicationReceiver(source, new Replica(), options, timing, client::connect, node.role() == ReplicationRole.REPLICA);
+        this.thread = new ReplicationThread("synap-follower", receiver::step, receiver::close);
         source.log().onSynced(position -> wake());
     }
 
@@ -49,8 +49,8 @@ final class PrimaryLink {
         thread.wake();
     }
 
-    Follower follower() {
-        return follower;
+    ReplicationReceiver receiver() {
+        return receiver;
     }
 
     /** The ports of the primary for clients. */
@@ -64,7 +64,7 @@ final class PrimaryLink {
         thread.close();
     }
 
-    private final class Replica implements ReplicaNode {
+    private final class Replica implements ReplicaCallbacks {
         @Override
         public void replay(RecordBuilder record) {
             node.replay(record);
@@ -80,22 +80,22 @@ final class PrimaryLink {
                 names.add("http://" + address.host() + ":" + ports.http());
             }
             clientPorts = ports;
-            node.follows(names.isEmpty() ? null : String.join(" or ", names));
+            node.setPrimaryAddress(names.isEmpty() ? null : String.join(" or ", names));
         }
 
         @Override
         public void copying() {
-            if (node.role() == Role.REPLICA) {
-                node.become(Role.LOADING);
+            if (node.role() == ReplicationRole.REPLICA) {
+                node.become(ReplicationRole.LOADING);
             }
         }
 
         @Override
         public void complete() {
-            Source source = Objects.requireNonNull(parts.stored().source());
-            IncomingCopy.forgetReplaced(source.files(), source.directory());
-            if (node.role() == Role.LOADING) {
-                node.become(Role.REPLICA);
+            ReplicationStorage source = Objects.requireNonNull(parts.stored().source());
+            FullSyncReceiver.deleteReplaced(source.files(), source.directory());
+            if (node.role() == ReplicationRole.LOADING) {
+                node.become(ReplicationRole.REPLICA);
             }
         }
 
@@ -110,7 +110,7 @@ final class PrimaryLink {
         }
 
         @Override
-        public KeptTime timeOf(long stateMillis, OptionalLong offsetMillis) {
+        public PersistedClock timeOf(long stateMillis, OptionalLong offsetMillis) {
             return node.time().keptAt(stateMillis, offsetMillis);
         }
 

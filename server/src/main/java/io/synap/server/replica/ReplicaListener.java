@@ -1,16 +1,16 @@
 package io.synap.server.replica;
 
 import io.synap.replication.shipping.PrimaryOptions;
-import io.synap.replication.shipping.ReplicaFeed;
-import io.synap.replication.shipping.Replicas;
-import io.synap.replication.shipping.Secret;
-import io.synap.replication.shipping.Source;
-import io.synap.replication.shipping.Timing;
+import io.synap.replication.shipping.ReplicationSender;
+import io.synap.replication.shipping.ReplicaRegistry;
+import io.synap.replication.shipping.ReplicationSecret;
+import io.synap.replication.shipping.ReplicationStorage;
+import io.synap.replication.shipping.ReplicationClocks;
 import io.synap.server.config.ReplicationConfig;
-import io.synap.server.node.Leadership;
-import io.synap.server.node.Role;
-import io.synap.server.socket.FreePorts;
-import io.synap.server.socket.Listeners;
+import io.synap.server.node.LeaderTracker;
+import io.synap.server.node.ReplicationRole;
+import io.synap.server.socket.SharedEphemeralPorts;
+import io.synap.server.socket.ListenerStartup;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
@@ -30,13 +30,13 @@ final class ReplicaListener {
     private static final int REPLICAS_MAX = 32;
     private static final int NONCE_BYTES = 32;
 
-    private final Replication.Parts parts;
-    private final @Nullable Source source;
-    private final @Nullable Replicas replicas;
-    private final Timing timing;
+    private final ReplicationService.Dependencies parts;
+    private final @Nullable ReplicationStorage source;
+    private final @Nullable ReplicaRegistry replicas;
+    private final ReplicationClocks timing;
     private final SecureRandom random;
     private final Supplier<String> path;
-    private final Set<StepThread> threads = ConcurrentHashMap.newKeySet();
+    private final Set<ReplicationThread> threads = ConcurrentHashMap.newKeySet();
     private final Runnable wake = this::wakeThreads;
 
     private @Nullable NetServer server;
@@ -44,10 +44,10 @@ final class ReplicaListener {
     private volatile boolean paused;
 
     ReplicaListener(
-            Replication.Parts parts,
-            @Nullable Source source,
-            @Nullable Replicas replicas,
-            Timing timing,
+            ReplicationService.Dependencies parts,
+            @Nullable ReplicationStorage source,
+            @Nullable ReplicaRegistry replicas,
+            ReplicationClocks timing,
             SecureRandom random,
             Supplier<String> path) {
         this.parts = parts;
@@ -59,7 +59,7 @@ final class ReplicaListener {
     }
 
     private void wakeThreads() {
-        threads.forEach(StepThread::wake);
+        threads.forEach(ReplicationThread::wake);
     }
 
     /** The port; 0 if replicas cannot connect. */
@@ -80,7 +80,7 @@ final class ReplicaListener {
         NetServer opened = parts.vertx().createNetServer(options).connectHandler(this::connected);
         server = opened;
         try {
-            port = Listeners.await(opened.listen(FreePorts.orFree(config.port()), config.host()))
+            port = ListenerStartup.await(opened.listen(SharedEphemeralPorts.orFree(config.port()), config.host()))
                     .actualPort();
             parts.tls().listener().keepCurrent(opened::updateSSLOptions);
         } catch (ExecutionException failed) {
@@ -97,19 +97,19 @@ final class ReplicaListener {
     }
 
     private void connected(NetSocket socket) {
-        SocketLink link = new SocketLink(socket);
-        Source from = source;
-        Replicas all = replicas;
+        TcpReplicationLink link = new TcpReplicationLink(socket);
+        ReplicationStorage from = source;
+        ReplicaRegistry all = replicas;
         String refusal = refusal();
         if (from == null || all == null || !refusal.isEmpty()) {
-            ReplicaFeed.refuse(link, refusal);
+            ReplicationSender.refuse(link, refusal);
             return;
         }
         byte[] nonce = new byte[NONCE_BYTES];
         random.nextBytes(nonce);
-        ReplicaFeed feed = new ReplicaFeed(from, all, options(), timing, link, nonce);
-        StepThread[] own = new StepThread[1];
-        StepThread thread = new StepThread(
+        ReplicationSender feed = new ReplicationSender(from, all, options(), timing, link, nonce);
+        ReplicationThread[] own = new ReplicationThread[1];
+        ReplicationThread thread = new ReplicationThread(
                 "synap-replica " + link.peer(), () -> feed.isOver() ? -1 : feed.step(), () -> end(feed, own[0]));
         own[0] = thread;
         threads.add(thread);
@@ -122,9 +122,9 @@ final class ReplicaListener {
             return "it stores nothing, and replicas need its log: set persistence.enabled there";
         }
         if (parts.node().leadership() == null && parts.needsSecret().getAsBoolean()) {
-            return Secret.REQUIRED;
+            return ReplicationSecret.REQUIRED;
         }
-        if (parts.node().role() == Role.LOADING) {
+        if (parts.node().role() == ReplicationRole.LOADING) {
             return "it is still receiving its own data";
         }
         if (paused) {
@@ -134,19 +134,19 @@ final class ReplicaListener {
     }
 
     private PrimaryOptions options() {
-        Leadership member = parts.node().leadership();
+        LeaderTracker member = parts.node().leadership();
         return new PrimaryOptions(
                 member != null && parts.needsSecret().getAsBoolean()
-                        ? parts.secret().orPass(member::pass)
+                        ? parts.secret().orToken(member::token)
                         : parts.secret(),
                 () -> parts.config().get().bytesPerSecondMax(),
-                () -> parts.node().role() != Role.PRIMARY,
+                () -> parts.node().role() != ReplicationRole.PRIMARY,
                 path,
                 parts.clientPorts(),
                 wake);
     }
 
-    private void end(ReplicaFeed feed, StepThread thread) {
+    private void end(ReplicationSender feed, ReplicationThread thread) {
         threads.remove(thread);
         try {
             feed.close();
@@ -159,7 +159,7 @@ final class ReplicaListener {
     void pause(boolean begins) {
         paused = begins;
         if (begins) {
-            threads.forEach(StepThread::close);
+            threads.forEach(ReplicationThread::close);
         }
     }
 

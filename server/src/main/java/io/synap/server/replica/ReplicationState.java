@@ -1,10 +1,10 @@
 package io.synap.server.replica;
 
-import io.synap.replication.history.History;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.shipping.ClientPorts;
 import io.synap.replication.shipping.PrimaryStatus;
 import io.synap.replication.shipping.ReplicaStatus;
-import io.synap.server.node.Role;
+import io.synap.server.node.ReplicationRole;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param primaryPorts where clients reach that primary; 0 if unknown
  */
 public record ReplicationState(
-        Role role,
-        @Nullable History history,
+        ReplicationRole role,
+        @Nullable ReplicationHistory history,
         long operations,
         int port,
         List<ReplicaStatus> replicas,

@@ -1,8 +1,8 @@
 package io.synap.server.resp;
 
-import io.synap.analysis.parse.Chars;
+import io.synap.analysis.parse.CharScanner;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.security.Domain;
+import io.synap.server.security.PermissionDomain;
 import io.synap.server.security.MissingGrantException;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -28,24 +28,24 @@ final class AclLog {
         String reason = "command";
         String object = command;
         if (error instanceof MissingGrantException missing && !missing.name().isEmpty()) {
-            reason = missing.domain() == Domain.PUBSUB ? "channel" : "key";
+            reason = missing.domain() == PermissionDomain.PUBSUB ? "channel" : "key";
             object = missing.name();
         }
-        ClientState client = connection.client();
+        RespClientState client = connection.client();
         String context = inScript ? "lua" : client.transaction() != null ? "multi" : "toplevel";
-        add(connection, new Refusal(reason, context, object, Chars.cut(client.user(), TEXT_CHARS_MAX)));
+        add(connection, new Refusal(reason, context, object, CharScanner.cut(client.user(), TEXT_CHARS_MAX)));
     }
 
     void loginFailed(RespConnection connection, String user) {
-        add(connection, new Refusal("auth", "toplevel", "AUTH", Chars.cut(user, TEXT_CHARS_MAX)));
+        add(connection, new Refusal("auth", "toplevel", "AUTH", CharScanner.cut(user, TEXT_CHARS_MAX)));
     }
 
     private void add(RespConnection connection, Refusal refusal) {
-        RespLoop loop = connection.loop();
+        RespEventLoop loop = connection.loop();
         add(
                 refusal,
                 loop.node().clock().millis(),
-                ClientCommands.describe(connection, loop.access().now()));
+                RespClientCommands.describe(connection, loop.access().now()));
     }
 
     private synchronized void add(Refusal refusal, long now, String client) {
@@ -69,7 +69,7 @@ final class AclLog {
     }
 
     /** Replies with the latest entries, newest first. */
-    void write(Reply reply, long countMax, long nowMillis) {
+    void write(RespReplyEncoder reply, long countMax, long nowMillis) {
         List<Entry> entries = latest(countMax);
         reply.array(entries.size());
         for (Entry entry : entries) {

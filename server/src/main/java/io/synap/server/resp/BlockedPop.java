@@ -2,8 +2,8 @@ package io.synap.server.resp;
 
 import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.server.node.Access;
-import io.synap.server.node.Waiters;
+import io.synap.server.node.ShardAccessor;
+import io.synap.server.node.BlockedClientRegistry;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -12,18 +12,18 @@ import org.jspecify.annotations.Nullable;
 /** A command that waits for keys, with a copy of its arguments. Each attempt calls its handler again. Confined to one event loop. */
 final class BlockedPop implements BlockingCommand.Attempt {
     private final RespConnection connection;
-    private final Command command;
+    private final RespCommandEntry command;
     private final RespArguments arguments;
-    private Waiters.@Nullable Waiter waiter;
+    private BlockedClientRegistry.@Nullable Waiter waiter;
 
-    private BlockedPop(Call call) {
+    private BlockedPop(RespCommandContext call) {
         connection = call.connection();
         arguments = call.arguments().copy();
         command = Objects.requireNonNull(call.loop().commands().find(arguments));
     }
 
-    /** See {@link Call#block}. */
-    static void await(Call call, ValueType type, int firstKey, int lastKey, long timeoutMillis) {
+    /** See {@link RespCommandContext#block}. */
+    static void await(RespCommandContext call, ValueType type, int firstKey, int lastKey, long timeoutMillis) {
         List<byte[]> keys = IntStream.rangeClosed(firstKey, lastKey)
                 .mapToObj(call.arguments()::bytes)
                 .toList();
@@ -35,15 +35,15 @@ final class BlockedPop implements BlockingCommand.Attempt {
      * Whether a command has to wait, because blocked clients are taking the new elements of one of its keys. In Redis they get them
      * before the next command is executed. A command waits once at most.
      */
-    static boolean holds(RespConnection connection, Command command, RespArguments arguments) {
-        Access access = connection.loop().access();
-        ConnectionStops stops = connection.stops();
+    static boolean holds(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
+        ShardAccessor access = connection.loop().access();
+        ConnectionBlockReasons stops = connection.stops();
         if (stops.takeYielded() || !access.waiters().isServing()) {
             return false;
         }
-        for (int key : CommandCommands.keys(command.spec().keys(), arguments, 0)) {
+        for (int key : RespIntrospectionCommands.keys(command.spec().keys(), arguments, 0)) {
             if (access.waiters().afterServing(access.database(), arguments.bytes(key), stops::resumeAfterWaiters)) {
-                stops.add(ConnectionStops.AWAITING_WAITERS);
+                stops.add(ConnectionBlockReasons.AWAITING_WAITERS);
                 return true;
             }
         }
@@ -51,12 +51,12 @@ final class BlockedPop implements BlockingCommand.Attempt {
     }
 
     @Override
-    public boolean answer(Reply reply, boolean last) {
+    public boolean answer(RespReplyEncoder reply, boolean last) {
         if (last) {
             reply.nullArray();
             return true;
         }
-        RespLoop loop = connection.loop();
+        RespEventLoop loop = connection.loop();
         loop.shared().control().checkAgain(command.spec(), connection.client());
         loop.access().ensureServing();
         long before = reply.bytes();

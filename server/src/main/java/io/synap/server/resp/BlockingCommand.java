@@ -1,13 +1,13 @@
 package io.synap.server.resp;
 
 import io.netty.util.concurrent.EventExecutor;
-import io.synap.engine.family.Family;
+import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
-import io.synap.server.node.Access;
-import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.ShardAccessor;
+import io.synap.server.node.ShardNotServedException;
 import io.synap.server.node.ShardBusyException;
-import io.synap.server.node.Waiters;
+import io.synap.server.node.BlockedClientRegistry;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,33 +27,33 @@ final class BlockingCommand {
          *
          * @param last whether the timeout has expired, so that an empty result has to be written
          */
-        boolean answer(Reply reply, boolean last);
+        boolean answer(RespReplyEncoder reply, boolean last);
     }
 
     private final RespConnection connection;
-    private final Access access;
+    private final ShardAccessor access;
     private final EventExecutor eventLoop;
     private final Attempt attempt;
-    private final Waiters.Waiter waiter;
-    private final List<Suspension.Awaited> awaited;
-    private @Nullable Suspension suspension;
+    private final BlockedClientRegistry.Waiter waiter;
+    private final List<SuspendedCommand.Awaited> awaited;
+    private @Nullable SuspendedCommand suspension;
     private boolean awaitsMemory;
 
-    private BlockingCommand(Call call, Family.Kind kind, boolean sorted, List<byte[]> names, Attempt attempt) {
+    private BlockingCommand(RespCommandContext call, DataTypeStore.Kind kind, boolean sorted, List<byte[]> names, Attempt attempt) {
         this.connection = call.connection();
         this.access = call.access();
         this.eventLoop = call.loop().eventLoop();
         this.attempt = (reply, last) -> {
             try {
                 return attempt.answer(reply, last);
-            } catch (ShardAwayException away) {
+            } catch (ShardNotServedException away) {
                 throw away.withSlotOf(names.stream());
             }
         };
-        int database = kind == Family.Kind.QUEUE ? -1 : access.database();
+        int database = kind == DataTypeStore.Kind.QUEUE ? -1 : access.database();
         this.waiter = access.waiters().add(kind, access.database(), sorted, names, eventLoop, this::wake);
         this.awaited = names.stream()
-                .map(name -> new Suspension.Awaited(database, Bytes.of(name)))
+                .map(name -> new SuspendedCommand.Awaited(database, Bytes.of(name)))
                 .toList();
     }
 
@@ -62,7 +62,7 @@ final class BlockingCommand {
      *
      * @param timeoutMillis 0 for no timeout
      */
-    static void await(Call call, Family.Kind kind, List<byte[]> names, long timeoutMillis, Attempt attempt) {
+    static void await(RespCommandContext call, DataTypeStore.Kind kind, List<byte[]> names, long timeoutMillis, Attempt attempt) {
         if (attempt.answer(call.reply(), false)) {
             return;
         }
@@ -85,8 +85,8 @@ final class BlockingCommand {
     }
 
     /** Lets the connection wait for keys, after the caller has found nothing. */
-    static Waiters.Waiter awaitKeys(Call call, boolean sorted, List<byte[]> keys, long timeoutMillis, Attempt attempt) {
-        BlockingCommand blocking = new BlockingCommand(call, Family.Kind.KEY, sorted, keys, attempt);
+    static BlockedClientRegistry.Waiter awaitKeys(RespCommandContext call, boolean sorted, List<byte[]> keys, long timeoutMillis, Attempt attempt) {
+        BlockingCommand blocking = new BlockingCommand(call, DataTypeStore.Kind.KEY, sorted, keys, attempt);
         blocking.suspend(timeoutMillis);
         // An element may have arrived before the waiter was added.
         blocking.waiter.trySoon();
@@ -94,7 +94,7 @@ final class BlockingCommand {
     }
 
     private void suspend(long timeoutMillis) {
-        Suspension waiting = connection.suspend();
+        SuspendedCommand waiting = connection.suspend();
         waiting.awaited = awaited;
         waiting.whenOver(waiter::cancel);
         waiting.mayBeUnblocked(reply -> answerLast(attempt, reply));
@@ -102,7 +102,7 @@ final class BlockingCommand {
         waiting.timeOutIn(timeoutMillis);
     }
 
-    private static void answerLast(Attempt attempt, Reply reply) {
+    private static void answerLast(Attempt attempt, RespReplyEncoder reply) {
         try {
             var _ = attempt.answer(reply, true);
         } catch (ShardBusyException busy) {
@@ -116,7 +116,7 @@ final class BlockingCommand {
 
     /** Called when something is ready: makes an attempt, and returns whether the command is answered. */
     private boolean wake() {
-        Suspension waiting = suspension;
+        SuspendedCommand waiting = suspension;
         if (waiting == null) {
             return false;
         }
@@ -134,12 +134,12 @@ final class BlockingCommand {
             connection.stops().whenMemory(() -> {
                 awaitsMemory = false;
                 var _ = waiter.tryNow();
-                connection.settle();
+                connection.releaseUnusedPermits();
             });
             return false;
         }
         boolean answered = connection.answer(waiting, 0, attempt);
-        connection.settle();
+        connection.releaseUnusedPermits();
         return answered;
     }
 }

@@ -16,7 +16,7 @@ final class ConnectionInput {
     /** Has parsed a part of the first pending request; null if nothing of it is parsed. */
     private @Nullable RespParser parser;
     /** The progress of that request, if it is executed in slices. */
-    private @Nullable Progress progress;
+    private @Nullable SlicedCommandProgress progress;
 
     /** Whether input has arrived since the last attempt to execute. */
     private boolean unseen;
@@ -39,19 +39,19 @@ final class ConnectionInput {
 
     /** The progress of the command that is executed in slices; null if there is none. */
     @Nullable
-    Progress progress() {
+    SlicedCommandProgress progress() {
         return progress;
     }
 
     /** A command has returned before its end, and is called again. */
-    void postpone(Progress unfinished) {
+    void postpone(SlicedCommandProgress unfinished) {
         unfinished.endSlice();
         progress = unfinished;
         connection.buffers().gathered(unfinished.gatheredBytes());
     }
 
     /** A postponed command has ended. */
-    void endProgress(Progress ended) {
+    void endProgress(SlicedCommandProgress ended) {
         progress = null;
         connection.buffers().gathered(0);
         ended.end();
@@ -59,7 +59,7 @@ final class ConnectionInput {
 
     /** The reply of that command must wait until this log position is synced. */
     void awaits(long position) {
-        Progress unfinished = progress;
+        SlicedCommandProgress unfinished = progress;
         if (unfinished != null) {
             unfinished.awaits(position);
         }
@@ -113,7 +113,7 @@ final class ConnectionInput {
 
     /** Executes requests directly from the buffer of a read, and keeps the rest. */
     void executeOrKeep(ByteBuf in) {
-        long start = Addresses.of(in) + in.readerIndex();
+        long start = DirectBufferAddresses.of(in) + in.readerIndex();
         long end = start + in.readableBytes();
         long stop = connection.execute(start, end);
         if (stop < end && !connection.isClosing()) {
@@ -138,7 +138,7 @@ final class ConnectionInput {
 
     /** Whether a command must be completed although its client has disconnected, so that its change is complete. */
     boolean mustComplete() {
-        Progress unfinished = progress;
+        SlicedCommandProgress unfinished = progress;
         return unfinished != null && unfinished.isWorthFinishing();
     }
 
@@ -162,7 +162,7 @@ final class ConnectionInput {
     void release() {
         parser = null;
         pending.release();
-        Progress unfinished = progress;
+        SlicedCommandProgress unfinished = progress;
         if (unfinished != null) {
             progress = null;
             unfinished.end();

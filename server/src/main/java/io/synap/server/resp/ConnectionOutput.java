@@ -17,21 +17,21 @@ import org.jspecify.annotations.Nullable;
 final class ConnectionOutput {
     private static final ChannelFutureListener END_OUTPUT = ConnectionOutput::endOutput;
 
-    private final RespLoop loop;
+    private final RespEventLoop loop;
     private final ChannelHandlerContext context;
-    private final ClientState client;
-    private @Nullable HeldOutput held;
+    private final RespClientState client;
+    private @Nullable PendingOutputQueue held;
     private boolean unflushed;
     private long written;
 
-    ConnectionOutput(RespLoop loop, ChannelHandlerContext context, ClientState client) {
+    ConnectionOutput(RespEventLoop loop, ChannelHandlerContext context, RespClientState client) {
         this.loop = loop;
         this.context = context;
         this.client = client;
     }
 
     @Nullable
-    HeldOutput held() {
+    PendingOutputQueue held() {
         return held;
     }
 
@@ -39,7 +39,7 @@ final class ConnectionOutput {
      * Takes the content of a reply. Returns false if it was written. If true, it is held after earlier output until the
      * log position is synced, and {@link #drain} may write it.
      */
-    boolean deliver(Reply reply, long awaited) {
+    boolean deliver(RespReplyEncoder reply, long awaited) {
         if (held == null && awaited == 0) {
             ByteBuf only = reply.takeOnly();
             if (only != null) {
@@ -73,16 +73,16 @@ final class ConnectionOutput {
     }
 
     private void hold(List<ReplyPart> parts, long position) {
-        HeldOutput output = held;
+        PendingOutputQueue output = held;
         if (output == null) {
-            output = new HeldOutput();
+            output = new PendingOutputQueue();
             held = output;
         }
         output.add(parts, position);
     }
 
     private void write(ByteBuf only) {
-        ByteBuf ready = ConnectionBuffers.forSocket(only, context.channel());
+        ByteBuf ready = ConnectionBufferAccounting.forSocket(only, context.channel());
         sent(ready.readableBytes());
         var _ = context.write(ready, context.voidPromise());
         unflushed = true;
@@ -116,7 +116,7 @@ final class ConnectionOutput {
 
     /** Writes held output that may be sent; returns whether nothing is held any more. */
     boolean drain() {
-        HeldOutput output = held;
+        PendingOutputQueue output = held;
         if (output == null) {
             return false;
         }
@@ -134,7 +134,7 @@ final class ConnectionOutput {
 
     /** Whether the limit of held output is reached, so that requests must wait. */
     boolean isFull() {
-        HeldOutput output = held;
+        PendingOutputQueue output = held;
         return output != null
                 && (output.count() > loop.settings().heldBatchesMax()
                         || output.bytes() > loop.settings().heldBytesMax());
@@ -160,7 +160,7 @@ final class ConnectionOutput {
 
     /** Drops held output. */
     void release() {
-        HeldOutput output = held;
+        PendingOutputQueue output = held;
         held = null;
         if (output != null) {
             output.release();

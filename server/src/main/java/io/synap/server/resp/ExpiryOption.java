@@ -22,7 +22,7 @@ enum ExpiryOption {
      *
      * @throws SynapException if it is not a number, not positive, or too large
      */
-    long deadline(Call call, int argument) {
+    long deadline(RespCommandContext call, int argument) {
         long value = call.integer(argument);
         if (value <= 0 || value > Long.MAX_VALUE / unitMillis) {
             throw call.invalidExpire();
@@ -39,7 +39,7 @@ enum ExpiryOption {
     }
 
     /** As {@link #deadline}, for commands that accept times in the past; these become 1. */
-    long anyDeadline(Call call, int argument) {
+    long anyDeadline(RespCommandContext call, int argument) {
         long value = call.integer(argument);
         if (value > Long.MAX_VALUE / unitMillis || value < Long.MIN_VALUE / unitMillis) {
             throw call.invalidExpire();

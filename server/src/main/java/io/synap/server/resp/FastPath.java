@@ -1,22 +1,22 @@
 package io.synap.server.resp;
 
-import io.synap.engine.Lookahead;
-import io.synap.engine.family.Outcome;
+import io.synap.engine.CpuCachePrefetcher;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.Entry;
-import io.synap.engine.stream.Event;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.server.command.AccessControl;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.KeySpec;
-import io.synap.server.node.Access;
-import io.synap.server.security.Domain;
+import io.synap.server.node.ShardAccessor;
+import io.synap.server.security.PermissionDomain;
 import io.synap.server.security.Permission;
-import io.synap.server.security.Rights;
-import io.synap.server.stream.StreamCommands;
+import io.synap.server.security.EffectivePermissions;
+import io.synap.server.stream.StreamService;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,21 +33,21 @@ final class FastPath {
 
     private static final int HEAD_BYTES = 13;
     private static final int SHORTEST_BYTES = HEAD_BYTES + 8;
-    private static final long THREE_OF_THREE = NameTable.word("*3\r\n$3\r\n", 0);
-    private static final long TWO_OF_THREE = NameTable.word("*2\r\n$3\r\n", 0);
+    private static final long THREE_OF_THREE = CaseInsensitiveNameTable.word("*3\r\n$3\r\n", 0);
+    private static final long TWO_OF_THREE = CaseInsensitiveNameTable.word("*2\r\n$3\r\n", 0);
     /** Makes three letters upper case and keeps CR and LF: the first five bytes of a long. */
     private static final long NAME_MASK = 0xff_ff_df_df_dfL;
 
-    private static final long SET = NameTable.word("SET\r\n", 0);
-    private static final long GET = NameTable.word("GET\r\n", 0);
+    private static final long SET = CaseInsensitiveNameTable.word("SET\r\n", 0);
+    private static final long GET = CaseInsensitiveNameTable.word("GET\r\n", 0);
     /** The start of an XADD with one to three fields, except for the digit in the second place. */
-    private static final long ODD_OF_MANY = NameTable.word("*0\r\n$4\r\n", 0);
+    private static final long ODD_OF_MANY = CaseInsensitiveNameTable.word("*0\r\n$4\r\n", 0);
 
     private static final long COUNT_MASK = ~0xff00L;
     private static final long APPEND_MASK = 0xff_ff_df_df_df_dfL;
-    private static final long APPEND = NameTable.word("XADD\r\n", 0);
+    private static final long APPEND = CaseInsensitiveNameTable.word("XADD\r\n", 0);
     private static final int APPEND_HEAD_BYTES = 14;
-    private static final long AUTOMATIC_ID = NameTable.word("$1\r\n*\r\n", 0);
+    private static final long AUTOMATIC_ID = CaseInsensitiveNameTable.word("$1\r\n*\r\n", 0);
     private static final long AUTOMATIC_ID_MASK = 0xff_ff_ff_ff_ff_ff_ffL;
     private static final int AUTOMATIC_ID_BYTES = 7;
 
@@ -60,21 +60,21 @@ final class FastPath {
     private static final int SET_INDEX = CommandCatalogue.indexOf("SET");
     private static final int GET_INDEX = CommandCatalogue.indexOf("GET");
 
-    private final Access access;
+    private final ShardAccessor access;
     private final AccessControl control;
-    private final CommandTable commands;
-    private final Reply reply;
-    private final CommandMetrics metrics;
-    private final CommandCounts counts;
-    private final Lookahead lookahead;
+    private final RespCommandTable commands;
+    private final RespReplyEncoder reply;
+    private final RespCommandMetrics metrics;
+    private final RespCommandCounters counts;
+    private final CpuCachePrefetcher lookahead;
     private final int valueBytesMax;
-    private final StreamCommands rooms;
+    private final StreamService rooms;
     private final ValueSink added = this::noteAdded;
     private long addedMillis;
     private long addedNumber;
     private AccessControl.@Nullable Client client;
     private boolean hasRules;
-    private Rights rights = Rights.NONE;
+    private EffectivePermissions rights = EffectivePermissions.NONE;
     private boolean readsAll;
     private boolean writesAll;
     private boolean appendsToAll;
@@ -86,12 +86,12 @@ final class FastPath {
     private @Nullable String last;
 
     FastPath(
-            Access access,
+            ShardAccessor access,
             AccessControl control,
-            CommandTable commands,
-            Reply reply,
-            CommandMetrics metrics,
-            CommandCounts counts,
+            RespCommandTable commands,
+            RespReplyEncoder reply,
+            RespCommandMetrics metrics,
+            RespCommandCounters counts,
             RespSettings settings) {
         this.counts = counts;
         this.access = access;
@@ -101,7 +101,7 @@ final class FastPath {
         this.metrics = metrics;
         this.lookahead = access.newLookahead();
         this.valueBytesMax = settings.limits().bulkBytesMax();
-        this.rooms = new StreamCommands(access, settings.streams().eventBytesMax()).onAppended(metrics::appended);
+        this.rooms = new StreamService(access, settings.streams().eventBytesMax()).onAppended(metrics::appended);
     }
 
     /**
@@ -120,14 +120,14 @@ final class FastPath {
      * another buffer.
      */
     void beginBatch(AccessControl.Client sender) {
-        Rights ofClient = sender.identity().rights();
+        EffectivePermissions ofClient = sender.identity().rights();
         aheadEnd = 0;
         client = sender;
         hasRules = !control.isOpen();
         rights = ofClient;
-        readsAll = ofClient.allowAll(Domain.KV, Permission.READ);
-        writesAll = ofClient.allowAll(Domain.KV, Permission.WRITE);
-        appendsToAll = ofClient.allowAll(Domain.STREAM, Permission.WRITE);
+        readsAll = ofClient.allowAll(PermissionDomain.KV, Permission.READ);
+        writesAll = ofClient.allowAll(PermissionDomain.KV, Permission.WRITE);
+        appendsToAll = ofClient.allowAll(PermissionDomain.STREAM, Permission.WRITE);
     }
 
     /** Whether the rules allow a command, which is then executed. For a refused one the general path replies with the error. */
@@ -137,7 +137,7 @@ final class FastPath {
 
     private long loadAhead(long start, long end) {
         long at = start;
-        for (int requests = 0; requests < Lookahead.KEYS_MAX && end - at >= SHORTEST_BYTES; requests++) {
+        for (int requests = 0; requests < CpuCachePrefetcher.KEYS_MAX && end - at >= SHORTEST_BYTES; requests++) {
             long next = addKey(at, end);
             if (next == 0) {
                 break;
@@ -169,8 +169,8 @@ final class FastPath {
         int count = length;
         long name = head == 0 || count > ARGUMENTS_AHEAD_MAX ? 0 : length(head, end);
         long arguments = name + length + 2;
-        Command command = name == 0 || arguments > end ? null : commands.find(name, length);
-        if (command == null || command.spec().domain() != Domain.KV) {
+        RespCommandEntry command = name == 0 || arguments > end ? null : commands.find(name, length);
+        if (command == null || command.spec().domain() != PermissionDomain.KV) {
             return 0;
         }
         KeySpec keys = command.spec().keys();
@@ -202,17 +202,17 @@ final class FastPath {
     }
 
     private static boolean isGet(long at) {
-        return Memory.getLong(at) == TWO_OF_THREE && (Memory.getLong(at + 8) & NAME_MASK) == GET;
+        return RawMemory.getLong(at) == TWO_OF_THREE && (RawMemory.getLong(at + 8) & NAME_MASK) == GET;
     }
 
     private static boolean isSet(long at) {
-        return Memory.getLong(at) == THREE_OF_THREE && (Memory.getLong(at + 8) & NAME_MASK) == SET;
+        return RawMemory.getLong(at) == THREE_OF_THREE && (RawMemory.getLong(at + 8) & NAME_MASK) == SET;
     }
 
     private static boolean isAppend(long at) {
-        int count = Memory.getByte(at + 1);
-        return (Memory.getLong(at + 8) & APPEND_MASK) == APPEND
-                && (Memory.getLong(at) & COUNT_MASK) == (ODD_OF_MANY & COUNT_MASK)
+        int count = RawMemory.getByte(at + 1);
+        return (RawMemory.getLong(at + 8) & APPEND_MASK) == APPEND
+                && (RawMemory.getLong(at) & COUNT_MASK) == (ODD_OF_MANY & COUNT_MASK)
                 && (count == '5' || count == '7' || count == '9');
     }
 
@@ -228,7 +228,7 @@ final class FastPath {
             return set(start + HEAD_BYTES, end);
         }
         if (isAppend(start)) {
-            return append(start + APPEND_HEAD_BYTES, end, (Memory.getByte(start + 1) - '3') / 2);
+            return append(start + APPEND_HEAD_BYTES, end, (RawMemory.getByte(start + 1) - '3') / 2);
         }
         return NOT_FAST;
     }
@@ -248,7 +248,7 @@ final class FastPath {
         if (key == 0 || keyLength > EncodedOperation.KEY_BYTES_MAX || next > end) {
             return NOT_FAST;
         }
-        if (!readsAll && !rights.allow(Domain.KV, Permission.READ, key, keyLength)) {
+        if (!readsAll && !rights.allow(PermissionDomain.KV, Permission.READ, key, keyLength)) {
             return NOT_FAST;
         }
         if (!isAllowed(GET_INDEX)) {
@@ -264,7 +264,7 @@ final class FastPath {
                 reply.nullBulk();
                 metrics.missed(GET_INDEX);
                 counts.calls[GET_INDEX]++;
-            } else if (!Entry.isSmallString(entry)) {
+            } else if (!KeyValueEntry.isSmallString(entry)) {
                 return NOT_FAST;
             } else {
                 reply.small(entry);
@@ -284,7 +284,7 @@ final class FastPath {
         if (key == 0 || keyLength > EncodedOperation.KEY_BYTES_MAX || key + keyLength > end) {
             return NOT_FAST;
         }
-        if (!writesAll && !rights.allow(Domain.KV, Permission.WRITE, key, keyLength)) {
+        if (!writesAll && !rights.allow(PermissionDomain.KV, Permission.WRITE, key, keyLength)) {
             return NOT_FAST;
         }
         long value = length(key + keyLength + 2, end);
@@ -302,9 +302,9 @@ final class FastPath {
         }
         long operation = access.scratch(bytes);
         long body = EncodedOperation.putPrefix(operation, OperationType.SET, 0, keyLength, valueLength, 0, 0);
-        Memory.copy(key, body, keyLength);
-        Memory.copy(value, body + keyLength, valueLength);
-        Outcome outcome = access.write(operation, Access.noSink());
+        RawMemory.copy(key, body, keyLength);
+        RawMemory.copy(value, body + keyLength, valueLength);
+        OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
         ErrorCode error = outcome.rejection();
         if (error == null) {
             reply.ok();
@@ -327,11 +327,11 @@ final class FastPath {
         if (room == 0
                 || roomLength > EncodedOperation.KEY_BYTES_MAX
                 || end - at < Long.BYTES
-                || (Memory.getLong(at) & AUTOMATIC_ID_MASK) != AUTOMATIC_ID) {
+                || (RawMemory.getLong(at) & AUTOMATIC_ID_MASK) != AUTOMATIC_ID) {
             return NOT_FAST;
         }
         if (access.isReservedRoom(room, roomLength)
-                || (!appendsToAll && !rights.allow(Domain.STREAM, Permission.WRITE, room, roomLength))) {
+                || (!appendsToAll && !rights.allow(PermissionDomain.STREAM, Permission.WRITE, room, roomLength))) {
             return NOT_FAST;
         }
         rooms.beginAppend(room, roomLength, false).beginEvent();
@@ -349,7 +349,7 @@ final class FastPath {
             // Nothing has changed: the general path creates the room or replies with the error.
             return NOT_FAST;
         }
-        EventReply.id(reply, addedMillis, addedNumber);
+        RespStreamEntryWriter.id(reply, addedMillis, addedNumber);
         metrics.about(room, roomLength);
         metrics.done(APPEND_INDEX);
         counts.calls[APPEND_INDEX]++;
@@ -372,8 +372,8 @@ final class FastPath {
     }
 
     private void noteAdded(long event) {
-        addedMillis = Event.idMillis(event);
-        addedNumber = Event.idNumber(event);
+        addedMillis = StoredStreamEvent.idMillis(event);
+        addedNumber = StoredStreamEvent.idNumber(event);
     }
 
     /** Reads {@code $<digits> CR LF} into {@link #length}. Returns the address after it, 0 for any other text. */
@@ -383,10 +383,10 @@ final class FastPath {
 
     private long number(char type, long from, long end) {
         // The shortest form: the type, a digit, CR, LF.
-        if (end - from < 4 || Memory.getByte(from) != type) {
+        if (end - from < 4 || RawMemory.getByte(from) != type) {
             return 0;
         }
-        int number = Memory.getByte(from + 1) - '0';
+        int number = RawMemory.getByte(from + 1) - '0';
         if (number < 0 || number > 9) {
             return 0;
         }
@@ -394,14 +394,14 @@ final class FastPath {
         // Eight digits never overflow; the parser reads longer numbers.
         long stop = Math.min(end - 1, from + 9);
         while (at < stop) {
-            int digit = Memory.getByte(at) - '0';
+            int digit = RawMemory.getByte(at) - '0';
             if (digit < 0 || digit > 9) {
                 break;
             }
             number = number * 10 + digit;
             at++;
         }
-        if (at + 1 >= end || Memory.getUnsignedShort(at) != ('\r' | '\n' << 8)) {
+        if (at + 1 >= end || RawMemory.getUnsignedShort(at) != ('\r' | '\n' << 8)) {
             return 0;
         }
         length = number;

@@ -3,7 +3,7 @@ package io.synap.server.resp;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledDirectByteBuf;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeHeap;
 
 /**
@@ -16,7 +16,7 @@ final class MallocBuffer extends UnpooledDirectByteBuf {
     private final long address;
 
     private MallocBuffer(ByteBufAllocator allocator, long address, int capacity) {
-        super(allocator, Memory.segment(address, capacity).asByteBuffer(), capacity);
+        super(allocator, RawMemory.segment(address, capacity).asByteBuffer(), capacity);
         this.address = address;
     }
 

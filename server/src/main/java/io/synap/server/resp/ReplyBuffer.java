@@ -2,7 +2,7 @@ package io.synap.server.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespText;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Text is written to pooled direct segments by address. Values that are too large to be copied under a shard's lock are
  * kept as {@link ReplyPart.LargeRange} between segments, and are copied when the socket can take them.
  */
-abstract sealed class ReplyBuffer permits Reply {
+abstract sealed class ReplyBuffer permits RespReplyEncoder {
     static final int SEGMENT_BYTES = 16 * 1024;
     private static final int SEGMENT_BYTES_MAX = 64 * 1024;
     /** The maximum length of a header: a type, a number, CR LF. */
@@ -23,7 +23,7 @@ abstract sealed class ReplyBuffer permits Reply {
     private static final int LEVELS_MAX = 8;
 
     final ByteBufAllocator allocator;
-    final ReplyLimit guard;
+    final ReplySizeLimit guard;
     private List<ReplyPart> parts = new ArrayList<>();
     private @Nullable ByteBuf segment;
     private long segmentStart;
@@ -43,7 +43,7 @@ abstract sealed class ReplyBuffer permits Reply {
 
     private int levels;
 
-    ReplyBuffer(ByteBufAllocator allocator, ReplyLimit guard) {
+    ReplyBuffer(ByteBufAllocator allocator, ReplySizeLimit guard) {
         this.guard = guard;
         this.allocator = allocator;
     }
@@ -98,7 +98,7 @@ abstract sealed class ReplyBuffer permits Reply {
     void raw(byte[] bytes) {
         for (int from = 0; from < bytes.length; ) {
             int slice = Math.min(bytes.length - from, SEGMENT_BYTES);
-            Memory.copy(bytes, from, reserve(slice), slice);
+            RawMemory.copy(bytes, from, reserve(slice), slice);
             at += slice;
             from += slice;
         }
@@ -107,7 +107,7 @@ abstract sealed class ReplyBuffer permits Reply {
     void raw(long address, int length) {
         for (int from = 0; from < length; ) {
             int slice = Math.min(length - from, SEGMENT_BYTES);
-            Memory.copy(address + from, reserve(slice), slice);
+            RawMemory.copy(address + from, reserve(slice), slice);
             at += slice;
             from += slice;
         }
@@ -128,7 +128,7 @@ abstract sealed class ReplyBuffer permits Reply {
 
     private void open(ByteBuf buffer) {
         segment = buffer;
-        segmentStart = Addresses.of(buffer);
+        segmentStart = DirectBufferAddresses.of(buffer);
         at = segmentStart;
         limit = segmentStart + buffer.capacity();
     }
@@ -194,7 +194,7 @@ abstract sealed class ReplyBuffer permits Reply {
             return 0;
         }
         boolean closed = markParts < parts.size();
-        return markAt - (closed ? Addresses.of(((ReplyPart.Text) parts.get(markParts)).buffer()) : segmentStart);
+        return markAt - (closed ? DirectBufferAddresses.of(((ReplyPart.Text) parts.get(markParts)).buffer()) : segmentStart);
     }
 
     /** Copies the {@link #bytesSinceMark}. */
@@ -205,7 +205,7 @@ abstract sealed class ReplyBuffer permits Reply {
             ReplyPart part = parts.get(i);
             switch (part) {
                 case ReplyPart.Text text ->
-                    Memory.copy(Addresses.of(text.buffer()) + skipped, to, text.bytes() - skipped);
+                    RawMemory.copy(DirectBufferAddresses.of(text.buffer()) + skipped, to, text.bytes() - skipped);
                 case ReplyPart.LargeRange range -> range.value().copy(range.from(), range.length(), to);
                 case ReplyPart.Streamed _ ->
                     throw new IllegalStateException("only a connection gets a reply in chunks");
@@ -213,7 +213,7 @@ abstract sealed class ReplyBuffer permits Reply {
             to += part.bytes() - skipped;
             skipped = 0;
         }
-        Memory.copy(segmentStart + skipped, to, at - segmentStart - skipped);
+        RawMemory.copy(segmentStart + skipped, to, at - segmentStart - skipped);
     }
 
     /** Drops everything since {@link #mark}. */

@@ -2,8 +2,8 @@ package io.synap.server.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.synap.engine.memory.LargeValue;
-import io.synap.protocol.memory.Memory;
-import io.synap.server.collection.Elements;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.server.collection.StreamedReplyElements;
 import java.lang.foreign.Arena;
 
 /** A part of the output of one connection. Its last owner releases it. */
@@ -43,7 +43,7 @@ sealed interface ReplyPart {
      *
      * @param chunk is empty between two chunks
      */
-    record Streamed(Elements elements, Reply chunk) implements ReplyPart {
+    record Streamed(StreamedReplyElements elements, RespReplyEncoder chunk) implements ReplyPart {
         private static final int CHUNK_BYTES = 12 * 1024;
 
         /** Writes the next chunk; returns whether more may follow. */
@@ -89,7 +89,7 @@ sealed interface ReplyPart {
             try (Arena arena = Arena.ofConfined()) {
                 long copy = arena.allocate(length).address();
                 value.copy(from, length, copy);
-                Memory.copy(copy, target, at, length);
+                RawMemory.copy(copy, target, at, length);
             }
         }
     }

@@ -2,7 +2,7 @@ package io.synap.server.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespParser;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -48,13 +48,13 @@ final class RequestBuffer {
     /** The address of its bytes, valid until the next change; 0 if it is empty. */
     long address() {
         ByteBuf current = buffer;
-        return current == null ? 0 : Addresses.of(current) + current.readerIndex();
+        return current == null ? 0 : DirectBufferAddresses.of(current) + current.readerIndex();
     }
 
     /** Copies the rest of a read into the empty buffer. */
     void keep(long from, int length, @Nullable RespParser parser) {
         ByteBuf kept = allocator.directBuffer(capacityFor(length, parser));
-        Memory.copy(from, Addresses.of(kept), length);
+        RawMemory.copy(from, DirectBufferAddresses.of(kept), length);
         buffer = kept.writerIndex(length);
     }
 

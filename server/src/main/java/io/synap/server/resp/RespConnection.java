@@ -4,52 +4,52 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.node.ShardBusyException;
-import io.synap.server.relay.Tunnel;
+import io.synap.server.relay.TcpTunnel;
 import io.synap.server.socket.HalfCloseHandler;
-import io.synap.server.socket.TimeSlices;
+import io.synap.server.socket.EventLoopTimeSlices;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The connection of one client: input that is not executed, output that is not sent, and whether to read more. Confined to
  * its event loop, except where noted. An idle connection holds no buffer.
  */
-final class RespConnection extends HalfCloseHandler implements Caller {
-    private final RespLoop loop;
+final class RespConnection extends HalfCloseHandler implements RespCaller {
+    private final RespEventLoop loop;
     private final ChannelHandlerContext context;
-    private final ClientState client;
-    private final ConnectionBuffers buffers;
-    private final ConnectionStops stops;
+    private final RespClientState client;
+    private final ConnectionBufferAccounting buffers;
+    private final ConnectionBlockReasons stops;
     private final ConnectionInput input;
     private final ConnectionOutput output;
     private boolean inBatch;
     private boolean leaderMissing;
     /** Created when first needed, since most clients never subscribe. */
-    private @Nullable Subscriptions subscriptions;
+    private @Nullable RespPubSubSubscriber subscriptions;
 
     /** @param context of the handler of Vert.x, so that output does not pass through Vert.x */
-    RespConnection(RespLoop loop, ChannelHandlerContext context, ClientState client) {
+    RespConnection(RespEventLoop loop, ChannelHandlerContext context, RespClientState client) {
         this.loop = loop;
         this.context = context;
         this.client = client;
-        this.stops = new ConnectionStops(this, context.executor());
+        this.stops = new ConnectionBlockReasons(this, context.executor());
         this.output = new ConnectionOutput(loop, context, client);
-        this.buffers = new ConnectionBuffers(context.channel(), loop.shared(), client.id());
+        this.buffers = new ConnectionBufferAccounting(context.channel(), loop.shared(), client.id());
         int requestBytesMax = loop.settings().limits().requestBytesMax();
         this.input =
                 new ConnectionInput(this, new RequestBuffer(context.alloc(), buffers::trustedBytes, requestBytesMax));
     }
 
     @Override
-    public ClientState client() {
+    public RespClientState client() {
         return client;
     }
 
     @Override
-    public RespLoop loop() {
+    public RespEventLoop loop() {
         return loop;
     }
 
-    ConnectionBuffers buffers() {
+    ConnectionBufferAccounting buffers() {
         return buffers;
     }
 
@@ -57,22 +57,22 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         return input;
     }
 
-    ConnectionStops stops() {
+    ConnectionBlockReasons stops() {
         return stops;
     }
 
     @Override
     public boolean isClosing() {
-        return stops.has(ConnectionStops.CLOSING);
+        return stops.has(ConnectionBlockReasons.CLOSING);
     }
 
     @Override
-    public Suspension suspend() {
+    public SuspendedCommand suspend() {
         return stops.suspend();
     }
 
     @Override
-    public @Nullable Progress progress() {
+    public @Nullable SlicedCommandProgress progress() {
         return input.progress();
     }
 
@@ -131,12 +131,12 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         updateReading();
     }
 
-    /** Does nothing if the connection was closed while it waited in the {@link FlushQueue}. */
+    /** Does nothing if the connection was closed while it waited in the {@link ReplyFlushQueue}. */
     void flushAfterRead() {
         try {
             if (context.channel().isActive()) {
                 flush();
-                settle();
+                releaseUnusedPermits();
             }
         } catch (BufferLimitException limit) {
             refuseArriving(limit);
@@ -151,7 +151,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         if (input.isEmpty() || client.transaction() != null || (input.progress() != null && !input.mustComplete())) {
             failed(limit);
         } else if (!input.mustComplete()) {
-            ConnectionFaults.note(this, limit);
+            ConnectionErrorReporter.note(this, limit);
             input.release();
             output.error(ErrorCode.OVERLOADED.respPrefix() + " the requests of all connections take too much memory ("
                     + limit.getMessage() + "); retry later");
@@ -171,15 +171,15 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         boolean busy = !stops.awaitsOthers() && (isBlocked() || input.hasRequests());
         if (input.isEnded() && (isClosing() || !busy)) {
             stops.endSuspension();
-            stops.remove(ConnectionStops.REFUSED);
+            stops.remove(ConnectionBlockReasons.REFUSED);
             closeWhenSent();
         }
     }
 
     private void updateReading() {
-        settle();
+        releaseUnusedPermits();
         boolean ahead = !isClosing() && !isOutputFull() && input.takesMore();
-        boolean read = !input.isEnded() && (ahead || !isBlocked() || stops.has(ConnectionStops.REFUSED));
+        boolean read = !input.isEnded() && (ahead || !isBlocked() || stops.has(ConnectionBlockReasons.REFUSED));
         if (context.channel().config().isAutoRead() != read) {
             context.channel().config().setAutoRead(read);
         }
@@ -249,7 +249,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
     }
 
     @Override
-    public boolean answer(Suspension answered, long awaited, BlockingCommand.Attempt attempt) {
+    public boolean answer(SuspendedCommand answered, long awaited, BlockingCommand.Attempt attempt) {
         if (isClosing() || stops.suspension() != answered) {
             return true;
         }
@@ -274,16 +274,16 @@ final class RespConnection extends HalfCloseHandler implements Caller {
 
     // Another server
 
-    /** See {@link LeaderTunnels#open}. */
-    void passOn(boolean onlyWaits) {
-        stops.add(ConnectionStops.AWAITING_LEADER);
+    /** See {@link RespLeaderForwarder#open}. */
+    void forward(boolean onlyWaits) {
+        stops.add(ConnectionBlockReasons.AWAITING_LEADER);
         loop.tunnels().open(this, onlyWaits);
     }
 
     /** The connection is not forwarded. */
-    void staysHere(boolean withoutLeader) {
+    void cancelForwarding(boolean withoutLeader) {
         leaderMissing = withoutLeader;
-        stops.resumeAfter(ConnectionStops.AWAITING_LEADER);
+        stops.resumeAfter(ConnectionBlockReasons.AWAITING_LEADER);
     }
 
     /** Whether the current request has waited for a leader without success. */
@@ -294,7 +294,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
     }
 
     /** Tunnels the connection to another server, which gets the pending requests. */
-    void continuesIn(Tunnel tunnel) {
+    void switchToTunnel(TcpTunnel tunnel) {
         flush();
         ByteBuf waiting = input.take();
         if (waiting != null) {
@@ -309,7 +309,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
     // Output
 
     /** Sends a reply after all earlier output, once this log position is synced. */
-    void deliver(Reply reply, long awaited) {
+    void deliver(RespReplyEncoder reply, long awaited) {
         if (!output.deliver(reply, awaited)) {
             return;
         }
@@ -324,17 +324,17 @@ final class RespConnection extends HalfCloseHandler implements Caller {
     }
 
     /** The subscriptions of this connection. */
-    Subscriptions subscriptions() {
-        Subscriptions own = subscriptions;
+    RespPubSubSubscriber subscriptions() {
+        RespPubSubSubscriber own = subscriptions;
         if (own == null) {
-            own = new Subscriptions(this, loop.shared().pubSub(), context.alloc());
+            own = new RespPubSubSubscriber(this, loop.shared().pubSub(), context.alloc());
             subscriptions = own;
         }
         return own;
     }
 
     /** Appends received messages to a reply. */
-    void appendMessages(Reply reply) {
+    void appendMessages(RespReplyEncoder reply) {
         if (subscriptions != null) {
             subscriptions.writeTo(reply);
         }
@@ -342,7 +342,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
     }
 
     /** Sends messages after all earlier output; called outside of a batch. */
-    void push(Subscriptions own) {
+    void push(RespPubSubSubscriber own) {
         try {
             own.writeTo(output);
             drain();
@@ -372,7 +372,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         if (context.channel().isWritable()) {
             client.active(loop.now());
             // Later, because this may be called within a write of this connection.
-            TimeSlices.next(context.executor(), this::resume);
+            EventLoopTimeSlices.next(context.executor(), this::resume);
         }
     }
 
@@ -390,7 +390,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
             if (subscriptions != null) {
                 subscriptions.checkUnread(unsentBytes(), nowMillis);
             }
-            settle();
+            releaseUnusedPermits();
             if (buffers.isStalled(
                     nowMillis, output.written(), isBlocked() ? 0 : input.length() + client.queuedBytes())) {
                 throw new BufferLimitException("resp.output_stall_seconds");
@@ -411,17 +411,17 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         stops.nextSlice(slice);
     }
 
-    void settle() {
-        buffers.settle(output.heldBytes(), stops.has(ConnectionStops.SUSPENDED));
+    void releaseUnusedPermits() {
+        buffers.releaseUnusedPermits(output.heldBytes(), stops.has(ConnectionBlockReasons.SUSPENDED));
     }
 
     // The end
 
     /** Executes nothing more, and closes the connection once all replies are sent. */
     void closeWhenSent() {
-        stops.add(ConnectionStops.CLOSING);
+        stops.add(ConnectionBlockReasons.CLOSING);
         if (output.held() == null && !inBatch) {
-            output.closeWhenSent(stops.has(ConnectionStops.REFUSED));
+            output.closeWhenSent(stops.has(ConnectionBlockReasons.REFUSED));
         }
     }
 
@@ -430,13 +430,13 @@ final class RespConnection extends HalfCloseHandler implements Caller {
      * while its client still sends, the client could not read the error.
      */
     void refuseRest() {
-        stops.add(ConnectionStops.REFUSED);
+        stops.add(ConnectionBlockReasons.REFUSED);
         closeWhenSent();
     }
 
     /** Closes the connection at once; unsent output is dropped. */
     void abort() {
-        stops.add(ConnectionStops.CLOSING);
+        stops.add(ConnectionBlockReasons.CLOSING);
         var _ = output.flush();
         var _ = context.close();
     }
@@ -453,14 +453,14 @@ final class RespConnection extends HalfCloseHandler implements Caller {
 
     @Override
     public void failed(Throwable cause) {
-        ConnectionFaults.note(this, cause);
+        ConnectionErrorReporter.note(this, cause);
         abort();
     }
 
     /** As {@link #failed}; during a command, the connection closes after the reply. */
     void exceeded(BufferLimitException limit) {
         if (inBatch) {
-            ConnectionFaults.note(this, limit);
+            ConnectionErrorReporter.note(this, limit);
             closeWhenSent();
         } else {
             failed(limit);
@@ -469,7 +469,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
 
     @Override
     public void channelInactive(ChannelHandlerContext own) {
-        stops.add(ConnectionStops.CLOSING);
+        stops.add(ConnectionBlockReasons.CLOSING);
         stops.endSuspension();
         output.release();
         if (subscriptions != null) {
@@ -477,7 +477,7 @@ final class RespConnection extends HalfCloseHandler implements Caller {
         }
         if (loop.isStopped() || !input.mustComplete()) {
             release();
-        } else if (!stops.has(ConnectionStops.AWAITING_LOG | ConnectionStops.AWAITING_TURN)) {
+        } else if (!stops.has(ConnectionBlockReasons.AWAITING_LOG | ConnectionBlockReasons.AWAITING_TURN)) {
             stops.awaitTurn();
         }
         loop.closed(this);

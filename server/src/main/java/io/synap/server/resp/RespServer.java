@@ -1,13 +1,13 @@
 package io.synap.server.resp;
 
-import io.synap.server.call.RedisCommands;
+import io.synap.server.call.RedisCommandBridge;
 import io.synap.server.command.AccessControl;
-import io.synap.server.node.BufferBudget;
-import io.synap.server.node.Node;
-import io.synap.server.pubsub.PubSub;
-import io.synap.server.script.Libraries;
+import io.synap.server.node.ConnectionBufferBudget;
+import io.synap.server.node.DataNode;
+import io.synap.server.pubsub.PubSubService;
+import io.synap.server.script.FunctionLibraryStore;
 import io.synap.server.script.ScriptLimits;
-import io.synap.server.socket.FreePorts;
+import io.synap.server.socket.SharedEphemeralPorts;
 import io.synap.server.tls.ListenerTls;
 import io.synap.server.tls.PeerTls;
 import io.vertx.core.DeploymentOptions;
@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RespServer {
     private final Vertx vertx;
-    private final RespShared shared;
+    private final RespSharedState shared;
     private final ListenerTls tls;
     private final PeerTls peers;
-    private final Supplier<CommandMetrics> metrics;
+    private final Supplier<RespCommandMetrics> metrics;
     private volatile @Nullable String deployment;
 
     /**
@@ -40,13 +40,13 @@ public final class RespServer {
             RespSettings settings,
             ListenerTls tls,
             PeerTls peers,
-            Node node,
+            DataNode node,
             AccessControl control,
-            PubSub pubSub,
-            RespAdmin admin,
-            Supplier<CommandMetrics> metrics) {
+            PubSubService pubSub,
+            RespAdminOperations admin,
+            Supplier<RespCommandMetrics> metrics) {
         this.vertx = vertx;
-        this.shared = new RespShared(settings, node, control, pubSub, admin);
+        this.shared = new RespSharedState(settings, node, control, pubSub, admin);
         this.tls = tls;
         this.peers = peers;
         this.metrics = metrics;
@@ -54,7 +54,7 @@ public final class RespServer {
 
     /** Starts to listen; completes with the port. */
     public Future<Integer> start() {
-        int port = FreePorts.orFree(shared.settings().port());
+        int port = SharedEphemeralPorts.orFree(shared.settings().port());
         DeploymentOptions options =
                 new DeploymentOptions().setInstances(shared.settings().eventLoops());
         return vertx.deployVerticle(() -> new RespVerticle(shared, port, tls, peers, metrics.get()), options)
@@ -65,8 +65,8 @@ public final class RespServer {
     }
 
     /** Its handlers for other transports. They work without {@link #start}. */
-    public RedisCommands.Source commands() {
-        return (access, loop, replyBytesMax) -> new LocalCommands(shared, metrics.get(), access, loop, replyBytesMax);
+    public RedisCommandBridge.Source commands() {
+        return (access, loop, replyBytesMax) -> new InProcessRespExecutor(shared, metrics.get(), access, loop, replyBytesMax);
     }
 
     /** Ends the long script; waits for one that has written, for at most its time limit. Not for event loops. */
@@ -89,12 +89,12 @@ public final class RespServer {
     }
 
     /** Changes settings while it runs; open connections stay open. */
-    public void change(RespTuning tuning) {
+    public void change(RespDynamicSettings tuning) {
         shared.change(tuning);
     }
 
     /** The function libraries, which all transports use. */
-    public Libraries libraries() {
+    public FunctionLibraryStore libraries() {
         return shared.scripts().libraries();
     }
 
@@ -104,12 +104,12 @@ public final class RespServer {
     }
 
     /** The buffers of all connections. */
-    BufferBudget buffers() {
+    ConnectionBufferBudget buffers() {
         return shared.buffers();
     }
 
-    Overdraft replyOverdraft() {
-        return shared.replyOverdraft;
+    BufferOvercommitPermit replyOvercommit() {
+        return shared.replyOvercommit;
     }
 
     /** The number of open connections. */
@@ -122,10 +122,10 @@ public final class RespServer {
     }
 
     /** The open connections, oldest first. */
-    public List<ConnectedClient> clients(long nowMillis) {
+    public List<RespClientIdentity> clients(long nowMillis) {
         return shared.clients().all().stream()
-                .map(each -> ConnectedClient.of(each.client(), nowMillis))
-                .sorted(Comparator.comparingLong(ConnectedClient::id))
+                .map(each -> RespClientIdentity.of(each.client(), nowMillis))
+                .sorted(Comparator.comparingLong(RespClientIdentity::id))
                 .toList();
     }
 }

@@ -10,10 +10,10 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.WriteBufferWaterMark;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.node.Access;
+import io.synap.server.node.ShardAccessor;
 import io.synap.server.socket.HalfCloseHandler;
 import io.synap.server.socket.TcpKeepAlive;
-import io.synap.server.socket.TimeSlices;
+import io.synap.server.socket.EventLoopTimeSlices;
 import io.synap.server.tls.ListenerTls;
 import io.synap.server.tls.PeerTls;
 import io.vertx.core.AbstractVerticle;
@@ -33,17 +33,17 @@ import org.jspecify.annotations.Nullable;
 final class RespVerticle extends AbstractVerticle {
     private static final RecvByteBufAllocator RECEIVE = new AdaptiveRecvByteBufAllocator(512, 4 * 1024, 64 * 1024);
     private static final WriteBufferWaterMark UNSENT =
-            new WriteBufferWaterMark(ConnectionBuffers.UNSENT_BYTES / 2, ConnectionBuffers.UNSENT_BYTES);
+            new WriteBufferWaterMark(ConnectionBufferAccounting.UNSENT_BYTES / 2, ConnectionBufferAccounting.UNSENT_BYTES);
     private static final int BACKLOG = 1024;
 
-    private final RespShared shared;
+    private final RespSharedState shared;
     private final int port;
     private final ListenerTls tls;
     private final PeerTls peers;
-    private final CommandMetrics metrics;
-    private @Nullable RespLoop loop;
+    private final RespCommandMetrics metrics;
+    private @Nullable RespEventLoop loop;
 
-    RespVerticle(RespShared shared, int port, ListenerTls tls, PeerTls peers, CommandMetrics metrics) {
+    RespVerticle(RespSharedState shared, int port, ListenerTls tls, PeerTls peers, RespCommandMetrics metrics) {
         this.shared = shared;
         this.port = port;
         this.tls = tls;
@@ -54,10 +54,10 @@ final class RespVerticle extends AbstractVerticle {
     @Override
     public void start(Promise<Void> started) {
         ContextInternal own = (ContextInternal) context;
-        LeaderTunnels tunnels = new LeaderTunnels(shared.node(), vertx, own, peers);
-        Access access = shared.node().newAccess();
-        access.gatherOn(own.nettyEventLoop());
-        RespLoop mine = new RespLoop(shared, own.nettyEventLoop(), access, ByteBufAllocator.DEFAULT, metrics, tunnels);
+        RespLeaderForwarder tunnels = new RespLeaderForwarder(shared.node(), vertx, own, peers);
+        ShardAccessor access = shared.node().newAccess();
+        access.coalesceWakeUpsOn(own.nettyEventLoop());
+        RespEventLoop mine = new RespEventLoop(shared, own.nettyEventLoop(), access, ByteBufAllocator.DEFAULT, metrics, tunnels);
         loop = mine;
         shared.loops().add(mine);
         NetServerOptions options = new NetServerOptions().setTcpNoDelay(true).setAcceptBacklog(BACKLOG);
@@ -75,7 +75,7 @@ final class RespVerticle extends AbstractVerticle {
 
     @Override
     public void stop(Promise<Void> stopped) {
-        RespLoop mine = loop;
+        RespEventLoop mine = loop;
         if (mine == null) {
             stopped.complete();
             return;
@@ -83,10 +83,10 @@ final class RespVerticle extends AbstractVerticle {
         shared.loops().remove(mine);
         mine.stop();
         // The connections release the engine's memory before this runs.
-        TimeSlices.next(mine.eventLoop(), stopped::complete);
+        EventLoopTimeSlices.next(mine.eventLoop(), stopped::complete);
     }
 
-    private void connected(NetSocket socket, RespLoop mine) {
+    private void connected(NetSocket socket, RespEventLoop mine) {
         ChannelHandlerContext vertxHandler = ((NetSocketInternal) socket).channelHandlerContext();
         Channel channel = vertxHandler.channel();
         if (!shared.clients().admit(shared.tuning().connectionsMax())) {
@@ -97,7 +97,7 @@ final class RespVerticle extends AbstractVerticle {
         channel.config().setRecvByteBufAllocator(RECEIVE);
         channel.config().setWriteBufferWaterMark(UNSENT);
         HalfCloseHandler.allow(channel, true);
-        ClientState client = new ClientState(
+        RespClientState client = new RespClientState(
                 shared.clients().nextId(),
                 address(socket.remoteAddress()),
                 address(socket.localAddress()),

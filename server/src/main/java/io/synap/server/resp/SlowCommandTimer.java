@@ -15,19 +15,19 @@ import java.util.List;
  * measured one by one.
  */
 final class SlowCommandTimer {
-    private final RespShared shared;
-    private final CommandCounts counts;
+    private final RespSharedState shared;
+    private final RespCommandCounters counts;
     /** Parses a command of the fast path for the log. */
     private final RespParser parser;
 
-    private RespTuning tuning;
+    private RespDynamicSettings tuning;
     private long limitNanos;
     private long since;
     private boolean allowsRuns;
     private int run;
     private long lastOfRun;
 
-    SlowCommandTimer(RespShared shared, RespLimits limits, CommandCounts counts) {
+    SlowCommandTimer(RespSharedState shared, RespLimits limits, RespCommandCounters counts) {
         this.counts = counts;
         this.shared = shared;
         this.parser = new RespParser(limits);
@@ -81,7 +81,7 @@ final class SlowCommandTimer {
         }
     }
 
-    void endCommand(RespConnection connection, Command command, RespArguments arguments) {
+    void endCommand(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
         if (limitNanos < 0) {
             return;
         }
@@ -90,14 +90,14 @@ final class SlowCommandTimer {
         // Suspended commands have not ended, and call {@link #ended} later.
         if (isSlow(nanos - since)
                 && !command.spec().hasSecrets()
-                && !connection.stops().has(ConnectionStops.SUSPENDED)) {
+                && !connection.stops().has(ConnectionBlockReasons.SUSPENDED)) {
             log(connection, nanos - since, SlowLog.cut(arguments));
         }
         since = nanos;
     }
 
     /** Reports the total time of a command that was executed in slices. */
-    void ended(Caller connection, long nanos, List<byte[]> arguments) {
+    void ended(RespCaller connection, long nanos, List<byte[]> arguments) {
         tuning = shared.tuning();
         limitNanos = tuning.slowMicros() * 1000L;
         if (isSlow(nanos)) {
@@ -124,7 +124,7 @@ final class SlowCommandTimer {
         log(connection, nanos, arguments);
     }
 
-    private void log(Caller connection, long nanos, List<byte[]> arguments) {
+    private void log(RespCaller connection, long nanos, List<byte[]> arguments) {
         shared.slowLog()
                 .add(shared.node().clock().millis(), nanos, arguments, connection.client(), tuning.slowEntriesMax());
     }

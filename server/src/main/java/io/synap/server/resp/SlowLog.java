@@ -28,7 +28,7 @@ public final class SlowLog {
     private final ArrayDeque<Entry> newestFirst = new ArrayDeque<>();
     private long nextId;
 
-    synchronized void add(long nowMillis, long nanos, List<byte[]> arguments, ClientState client, int entriesMax) {
+    synchronized void add(long nowMillis, long nanos, List<byte[]> arguments, RespClientState client, int entriesMax) {
         if (entriesMax > 0) {
             newestFirst.addFirst(
                     new Entry(nextId++, nowMillis / 1000, nanos / 1000, arguments, client.address(), client.name()));

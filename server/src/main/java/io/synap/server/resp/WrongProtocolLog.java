@@ -16,7 +16,7 @@ final class WrongProtocolLog {
     private long loggedNanos;
     private long unlogged;
 
-    synchronized void refused(ClientState client) {
+    synchronized void refused(RespClientState client) {
         long now = System.nanoTime();
         if (logged && now - loggedNanos < SILENCE_NANOS) {
             unlogged++;

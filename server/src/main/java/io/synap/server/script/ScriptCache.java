@@ -1,6 +1,6 @@
 package io.synap.server.script;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,40 +15,40 @@ public final class ScriptCache {
     static final int SCRIPTS_MAX = 10_000;
     private static final long BYTES_MAX = 8L << 20;
 
-    private final LinkedHashMap<String, Script> evaluated = new LinkedHashMap<>();
-    private final LinkedHashMap<String, Script> loaded = new LinkedHashMap<>();
+    private final LinkedHashMap<String, LuaScript> evaluated = new LinkedHashMap<>();
+    private final LinkedHashMap<String, LuaScript> loaded = new LinkedHashMap<>();
     private long bytes;
 
     /** Finds recently used scripts without a lock, an allocation or SHA-1. Confined to one thread. */
     public final class Recent {
         private static final int SLOTS = 256;
 
-        private final @Nullable Script[] byCode = new Script[SLOTS];
-        private final @Nullable Script[] byDigest = new Script[SLOTS];
+        private final @Nullable LuaScript[] byCode = new LuaScript[SLOTS];
+        private final @Nullable LuaScript[] byDigest = new LuaScript[SLOTS];
         private final byte[][] digests = new byte[SLOTS][];
 
         /** The script with this code; null unless it is cached and was passed to {@link #note}. */
-        public @Nullable Script withCode(long address, int length) {
-            Script script = byCode[slot(address, length)];
-            return script != null && script.isCached && Memory.same(address, length, script.code()) ? script : null;
+        public @Nullable LuaScript withCode(long address, int length) {
+            LuaScript script = byCode[slot(address, length)];
+            return script != null && script.isCached && RawMemory.same(address, length, script.code()) ? script : null;
         }
 
-        public void note(long address, Script script) {
+        public void note(long address, LuaScript script) {
             if (script.code().length <= BYTES_MAX / SLOTS) {
                 byCode[slot(address, script.code().length)] = script;
             }
         }
 
-        public @Nullable Script withDigest(long address, int length) {
+        public @Nullable LuaScript withDigest(long address, int length) {
             if (length != DIGEST_BYTES) {
                 return null;
             }
             int slot = slot(address, length);
-            Script script = byDigest[slot];
-            if (script != null && script.isCached && Memory.same(address, length, digests[slot])) {
+            LuaScript script = byDigest[slot];
+            if (script != null && script.isCached && RawMemory.same(address, length, digests[slot])) {
                 return script;
             }
-            digests[slot] = Memory.toArray(address, length);
+            digests[slot] = RawMemory.toArray(address, length);
             script = find(new String(digests[slot], StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT));
             byDigest[slot] = script != null && script.code().length <= BYTES_MAX / SLOTS ? script : null;
             return script;
@@ -57,13 +57,13 @@ public final class ScriptCache {
         private static int slot(long address, int length) {
             long hash = length;
             for (int at = length - Long.BYTES; at >= 0; at -= Math.max(Long.BYTES, length / 8)) {
-                hash = (hash + Memory.getLong(address + at)) * 0x9e37_79b9_7f4a_7c15L;
+                hash = (hash + RawMemory.getLong(address + at)) * 0x9e37_79b9_7f4a_7c15L;
             }
             return (int) (hash >>> 56);
         }
     }
 
-    public synchronized @Nullable Script find(String digest) {
+    public synchronized @Nullable LuaScript find(String digest) {
         return loaded.getOrDefault(digest, evaluated.get(digest));
     }
 
@@ -72,8 +72,8 @@ public final class ScriptCache {
      *
      * @param isLoaded whether it comes from SCRIPT LOAD
      */
-    public synchronized Script add(Script script, boolean isLoaded) {
-        Script known = find(script.digest());
+    public synchronized LuaScript add(LuaScript script, boolean isLoaded) {
+        LuaScript known = find(script.digest());
         if (known != null) {
             if (isLoaded && evaluated.remove(script.digest()) != null) {
                 loaded.put(script.digest(), known);
@@ -82,7 +82,7 @@ public final class ScriptCache {
         }
         bytes += script.code().length;
         while (bytes > BYTES_MAX || count() >= SCRIPTS_MAX) {
-            Script oldest =
+            LuaScript oldest =
                     (evaluated.isEmpty() ? loaded : evaluated).pollFirstEntry().getValue();
             oldest.isCached = false;
             bytes -= oldest.code().length;
@@ -97,7 +97,7 @@ public final class ScriptCache {
     }
 
     public synchronized void clear() {
-        for (Map<String, Script> scripts : List.of(evaluated, loaded)) {
+        for (Map<String, LuaScript> scripts : List.of(evaluated, loaded)) {
             scripts.values().forEach(script -> script.isCached = false);
             scripts.clear();
         }

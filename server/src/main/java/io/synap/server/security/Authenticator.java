@@ -15,23 +15,23 @@ public interface Authenticator {
     /** allows everything to every client. */
     Authenticator OPEN = new Authenticator() {
         @Override
-        public Identity guest() {
-            return Identity.OPEN;
+        public ClientIdentity guest() {
+            return ClientIdentity.OPEN;
         }
 
         @Override
-        public Identity bearer(String credential, String address) {
-            return Identity.OPEN;
+        public ClientIdentity bearer(String credential, String address) {
+            return ClientIdentity.OPEN;
         }
 
         @Override
-        public Identity known(String user, String password, String address) {
-            return Identity.OPEN;
+        public ClientIdentity cachedLogin(String user, String password, String address) {
+            return ClientIdentity.OPEN;
         }
 
         @Override
-        public CompletionStage<Identity> login(String user, String password, String address) {
-            return CompletableFuture.completedStage(Identity.OPEN);
+        public CompletionStage<ClientIdentity> login(String user, String password, String address) {
+            return CompletableFuture.completedStage(ClientIdentity.OPEN);
         }
     };
 
@@ -44,12 +44,12 @@ public interface Authenticator {
     }
 
     /** The client with this name and password, if no password has to be verified on another thread; null if one has. */
-    default @Nullable Identity identify(String user, String password, String address) {
-        return isDefaultUser(user) ? bearer(password, address) : known(user, password, address);
+    default @Nullable ClientIdentity identify(String user, String password, String address) {
+        return isDefaultUser(user) ? bearer(password, address) : cachedLogin(user, password, address);
     }
 
     /** Who a client is that has sent no credentials. */
-    Identity guest();
+    ClientIdentity guest();
 
     /**
      * The client with an API key or a token.
@@ -57,16 +57,16 @@ public interface Authenticator {
      * @throws io.synap.protocol.error.SynapException WRONG_CREDENTIALS if it is unknown, expired, or not allowed from this
      *     address
      */
-    Identity bearer(String credential, String address);
+    ClientIdentity bearer(String credential, String address);
 
     /** As {@link #login}, if this password was verified recently; null if it was not. */
     @Nullable
-    Identity known(String user, String password, String address);
+    ClientIdentity cachedLogin(String user, String password, String address);
 
     /**
      * Verifies a password on another thread. An unknown user takes as long as a wrong password.
      *
      * @return fails with WRONG_CREDENTIALS, or with OVERLOADED if too many clients log in at once
      */
-    CompletionStage<Identity> login(String user, String password, String address);
+    CompletionStage<ClientIdentity> login(String user, String password, String address);
 }

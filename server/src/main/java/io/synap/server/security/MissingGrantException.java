@@ -5,10 +5,10 @@ import io.synap.protocol.error.SynapException;
 
 /** A client lacks a permission. The message names the grant that it needs. */
 public final class MissingGrantException extends SynapException {
-    private final Domain domain;
+    private final PermissionDomain domain;
     private final String name;
 
-    MissingGrantException(Domain domain, Permission permission, String name) {
+    MissingGrantException(PermissionDomain domain, Permission permission, String name) {
         super(
                 ErrorCode.NO_PERMISSION,
                 "missing permission: " + permission.text() + " on " + domain.text()
@@ -17,14 +17,14 @@ public final class MissingGrantException extends SynapException {
         this.name = name;
     }
 
-    /** For a command that {@link Grant#deniesDangerous} excludes. */
-    public MissingGrantException(Domain domain, String command) {
-        super(ErrorCode.NO_PERMISSION, "missing permission: " + Grant.DENY_DANGEROUS + " denies " + command);
+    /** For a command that {@link PermissionGrant#deniesDangerous} excludes. */
+    public MissingGrantException(PermissionDomain domain, String command) {
+        super(ErrorCode.NO_PERMISSION, "missing permission: " + PermissionGrant.DENY_DANGEROUS + " denies " + command);
         this.domain = domain;
         this.name = "";
     }
 
-    public Domain domain() {
+    public PermissionDomain domain() {
         return domain;
     }
 

@@ -1,4 +1,4 @@
-/** Sends the server's errors and performance alerts to Sentry, or a service with its protocol. Start with {@link Sentry}. */
+/** Sends the server's errors and performance alerts to Sentry, or a service with its protocol. Start with {@link SentryReporter}. */
 @NullMarked
 package io.synap.server.sentry;
 

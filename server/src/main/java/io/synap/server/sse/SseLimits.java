@@ -1,6 +1,6 @@
 package io.synap.server.sse;
 
-import io.synap.server.node.BufferBudget;
+import io.synap.server.node.ConnectionBufferBudget;
 
 /**
  * The limits of one stream of server-sent events.
@@ -16,10 +16,10 @@ public record SseLimits(int outputBytesMax, long stallMillis, long pingMillis, l
     static final int TIGHT_BYTES_MAX = 16 * 1024;
 
     /** How many unread bytes one stream may hold now. Never 0: a client that reads everything always gets more. */
-    int streamBytesMax(BufferBudget shared) {
+    int streamBytesMax(ConnectionBufferBudget shared) {
         if (shared.isExceeded()) {
             return 1;
         }
-        return shared.isTight() ? Math.min(TIGHT_BYTES_MAX, outputBytesMax) : outputBytesMax;
+        return shared.isOverHalfFull() ? Math.min(TIGHT_BYTES_MAX, outputBytesMax) : outputBytesMax;
     }
 }

@@ -1,13 +1,13 @@
 package io.synap.server.sse;
 
-import io.synap.server.call.LivePath;
+import io.synap.server.call.SubscriptionRoute;
 import io.synap.server.call.LiveSubscription;
 import io.synap.server.http.ContentTypes;
-import io.synap.server.http.Exchange;
+import io.synap.server.http.HttpServerExchange;
 import io.synap.server.http.HeaderNames;
-import io.synap.server.http.LiveRequests;
-import io.synap.server.http.LiveTransport;
-import io.synap.server.http.Route;
+import io.synap.server.http.SubscriptionPrechecks;
+import io.synap.server.http.SubscriptionTransport;
+import io.synap.server.http.HttpRoute;
 import io.synap.server.http.RouteHandler;
 import io.synap.server.limit.HeapLimit;
 import io.vertx.core.Future;
@@ -15,40 +15,40 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The routes that send server-sent events. Confined to one event loop. */
-public final class SseRoutes implements LiveTransport {
+public final class SseRoutes implements SubscriptionTransport {
     private static final String MEDIA = "text/event-stream";
 
-    private final SseStreams streams;
+    private final SseStreamRegistry streams;
 
-    public SseRoutes(Loop loop, SseLimits limits, SseMetrics metrics) {
-        streams = new SseStreams(loop.timers(), loop.commands(), limits, metrics);
+    public SseRoutes(Loop loop, SseLimits limits, SseMetricsRecorder metrics) {
+        streams = new SseStreamRegistry(loop.timers(), loop.commands(), limits, metrics);
     }
 
     /** Where another route has the same path, it serves the clients that do not accept events. */
     @Override
-    public List<Route> joinedWith(List<Route> routes, List<LivePath> paths) {
-        List<Route> all = new ArrayList<>(routes);
-        for (LivePath path : paths) {
-            if (path.transport() == LivePath.Transport.SERVER_SENT_EVENTS) {
+    public List<HttpRoute> joinedWith(List<HttpRoute> routes, List<SubscriptionRoute> paths) {
+        List<HttpRoute> all = new ArrayList<>(routes);
+        for (SubscriptionRoute path : paths) {
+            if (path.transport() == SubscriptionRoute.Transport.SERVER_SENT_EVENTS) {
                 add(all, path);
             }
         }
         return all;
     }
 
-    private void add(List<Route> all, LivePath path) {
-        Route route = Route.get(path.template(), handler(path))
+    private void add(List<HttpRoute> all, SubscriptionRoute path) {
+        HttpRoute route = HttpRoute.get(path.template(), handler(path))
                 .command(path.command(), path.about())
                 .answersAs(MEDIA)
                 .inDialect(path.dialect())
                 .changing()
                 .behind(exchange -> {
-                    LiveRequests.connect(exchange, path);
+                    SubscriptionPrechecks.connect(exchange, path);
                     return true;
                 });
-        Route own = path.query().isEmpty() ? route : route.query(path.query());
+        HttpRoute own = path.query().isEmpty() ? route : route.query(path.query());
         for (int i = 0; i < all.size(); i++) {
-            Route other = all.get(i);
+            HttpRoute other = all.get(i);
             if (other.covers(own) && own.covers(other) && other.dialect() == own.dialect()) {
                 all.set(i, other.orElse(own, SseRoutes::acceptsEvents));
                 return;
@@ -57,12 +57,12 @@ public final class SseRoutes implements LiveTransport {
         all.add(own);
     }
 
-    private static boolean acceptsEvents(Exchange exchange) {
+    private static boolean acceptsEvents(HttpServerExchange exchange) {
         String accept = exchange.header(HeaderNames.ACCEPT);
         return accept != null && ContentTypes.prefersEvents(accept);
     }
 
-    private RouteHandler handler(LivePath path) {
+    private RouteHandler handler(SubscriptionRoute path) {
         return exchange -> {
             if (exchange.isHead()) {
                 exchange.contentType(HeaderNames.EVENTS);
@@ -70,10 +70,10 @@ public final class SseRoutes implements LiveTransport {
             }
             HeapLimit.check();
             SseStream stream = new SseStream(streams, exchange);
-            LiveSubscription subscription = path.source().open(new SseCall(exchange, path.dialect()), stream);
+            LiveSubscription subscription = path.source().open(new SseSubscribeCall(exchange, path.dialect()), stream);
             exchange.replyHeader(HeaderNames.CACHE_CONTROL, HeaderNames.LIVE)
                     .replyHeader(HeaderNames.NGINX_BUFFERING, HeaderNames.NO);
-            stream.keepVisit();
+            stream.keepHookSession();
             stream.begin(exchange.takeOver(HeaderNames.EVENTS), subscription);
         };
     }

@@ -3,13 +3,13 @@ package io.synap.server.sse;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.call.LiveEvent;
+import io.synap.server.call.SubscriptionEvent;
 import io.synap.server.call.LiveSubscription;
-import io.synap.server.call.Outlet;
-import io.synap.server.hook.Visit;
-import io.synap.server.http.Exchange;
-import io.synap.server.node.ShardAwayException;
-import io.synap.server.value.JsonOutput;
+import io.synap.server.call.SubscriptionSink;
+import io.synap.server.hook.HookSession;
+import io.synap.server.http.HttpServerExchange;
+import io.synap.server.node.ShardNotServedException;
+import io.synap.server.value.JsonResultEncoder;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * synced. All bytes that the client has not read count towards one limit. At the limit the source must wait, so a slow
  * client uses a bounded amount of memory.
  */
-final class SseStream implements Outlet {
+final class SseStream implements SubscriptionSink {
     private static final Logger LOG = LoggerFactory.getLogger(SseStream.class);
     /** The estimated size of an event, to calculate how many there is capacity for. */
     private static final int EVENT_BYTES = 4096;
@@ -39,12 +39,12 @@ final class SseStream implements Outlet {
     private static final byte[] DATA = ascii("\ndata: {");
     private static final byte[] END = ascii("}\n\n");
 
-    private final SseStreams streams;
-    private final Exchange exchange;
+    private final SseStreamRegistry streams;
+    private final HttpServerExchange exchange;
     private final ArrayDeque<Buffer> held = new ArrayDeque<>();
     private @Nullable HttpServerResponse response;
     private @Nullable LiveSubscription subscription;
-    private @Nullable Visit visit;
+    private @Nullable HookSession hookSession;
     private @Nullable Buffer gathered;
     private long heldBytes;
     private long accountedBytes;
@@ -58,7 +58,7 @@ final class SseStream implements Outlet {
     private long progressNanos;
     private long writtenNanos;
 
-    SseStream(SseStreams streams, Exchange exchange) {
+    SseStream(SseStreamRegistry streams, HttpServerExchange exchange) {
         this.streams = streams;
         this.exchange = exchange;
     }
@@ -68,9 +68,9 @@ final class SseStream implements Outlet {
     }
 
     /** Lets the request's hook session last until the stream closes. */
-    void keepVisit() {
-        visit = exchange.visit();
-        exchange.visit(null);
+    void keepHookSession() {
+        hookSession = exchange.hookSession();
+        exchange.hookSession(null);
     }
 
     /** Confirms the connection to the client and starts the source. */
@@ -82,7 +82,7 @@ final class SseStream implements Outlet {
         to.exceptionHandler(broken -> close());
         streams.add(this);
         gathered().appendBytes(RETRY);
-        JsonOutput out = new JsonOutput(256);
+        JsonResultEncoder out = new JsonResultEncoder(256);
         out.name("type").text("connected");
         opened.describe(out);
         append("connected", opened.cursor(), out.toArray());
@@ -110,7 +110,7 @@ final class SseStream implements Outlet {
     }
 
     @Override
-    public int room() {
+    public int capacity() {
         if (closed || ending || response == null) {
             return 0;
         }
@@ -135,7 +135,7 @@ final class SseStream implements Outlet {
     }
 
     @Override
-    public void send(LiveEvent event) {
+    public void send(SubscriptionEvent event) {
         if (closed || ending) {
             return;
         }
@@ -242,7 +242,7 @@ final class SseStream implements Outlet {
         if (closed || ending) {
             return;
         }
-        if (reason.code() != ErrorCode.SHUTTING_DOWN && !(reason instanceof ShardAwayException)) {
+        if (reason.code() != ErrorCode.SHUTTING_DOWN && !(reason instanceof ShardNotServedException)) {
             // Clients reconnect after the server has stopped, or the shard has moved. An end event would prevent that.
             append("end", null, reason(reason));
             flush(0);
@@ -255,7 +255,7 @@ final class SseStream implements Outlet {
     }
 
     private static byte[] reason(SynapException reason) {
-        JsonOutput out = new JsonOutput(128);
+        JsonResultEncoder out = new JsonResultEncoder(128);
         out.name("type").text("end").name("code").text(reason.code().name());
         out.name("error").text(String.valueOf(reason.getMessage()));
         return out.toArray();
@@ -309,8 +309,8 @@ final class SseStream implements Outlet {
         gathered = null;
         account();
         streams.remove(this);
-        if (visit != null) {
-            visit.end();
+        if (hookSession != null) {
+            hookSession.end();
         }
         LiveSubscription own = subscription;
         if (own != null) {

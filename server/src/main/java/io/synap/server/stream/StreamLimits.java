@@ -1,11 +1,11 @@
 package io.synap.server.stream;
 
-import io.synap.engine.Engine;
-import io.synap.protocol.Slots;
+import io.synap.engine.StorageEngine;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.limit.HeapLimit;
-import io.synap.server.limit.Limit;
+import io.synap.server.limit.LimitHitCounter;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,9 +32,9 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
         }
     }
 
-    public GroupLimits groups() {
-        GroupLimits usual = GroupLimits.DEFAULT;
-        return new GroupLimits(groupsMax, usual.consumersMax(), usual.pendingMax(), usual.countMax(), READ_BYTES_MAX);
+    public SharedGroupLimits groups() {
+        SharedGroupLimits usual = SharedGroupLimits.DEFAULT;
+        return new SharedGroupLimits(groupsMax, usual.consumersMax(), usual.pendingMax(), usual.countMax(), READ_BYTES_MAX);
     }
 
     /**
@@ -42,14 +42,14 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
      *
      * @throws SynapException LIMIT_REACHED
      */
-    public void ensureRoom(Engine engine) {
+    public void ensureRoom(StorageEngine engine) {
         HeapLimit.check();
         long rooms = 0;
-        for (int i = 0; i < Slots.SHARDS; i++) {
+        for (int i = 0; i < HashSlots.SHARDS; i++) {
             rooms += engine.shard(i).streams().roomCount();
         }
         if (rooms >= roomsMax) {
-            throw Limit.ROOMS.refuses(
+            throw LimitHitCounter.ROOMS.refuses(
                     new SynapException(ErrorCode.LIMIT_REACHED, "there are " + rooms + " rooms (limits.rooms_max)"));
         }
     }

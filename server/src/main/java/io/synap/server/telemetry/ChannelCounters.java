@@ -6,13 +6,13 @@ public final class ChannelCounters {
     private final CounterArray cells;
     private final Histogram broadcasts = Histogram.ofRequests();
 
-    ChannelCounters(LabelNames names) {
+    ChannelCounters(BoundedLabelValues names) {
         this.slots = new LabelSlotCache(names);
         this.cells = new CounterArray(names.slotCount());
     }
 
     /** The counter of a channel; channels without subscribers share one. */
-    public int place(byte[] channel, boolean heard) {
+    public int counterIndex(byte[] channel, boolean heard) {
         return slots.slotOf(channel, heard);
     }
 

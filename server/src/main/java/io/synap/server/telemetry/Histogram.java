@@ -1,6 +1,6 @@
 package io.synap.server.telemetry;
 
-import io.synap.server.performance.Distribution;
+import io.synap.server.performance.HistogramSnapshot;
 import io.synap.server.tracing.RequestSpan;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -150,10 +150,10 @@ public final class Histogram {
     }
 
     /** Its present values, in exposed units. */
-    Distribution distribution() {
+    HistogramSnapshot distribution() {
         long[] counts = new long[bucketCount()];
         Arrays.setAll(counts, cells::get);
-        return new Distribution(scale.exposed, counts, sum());
+        return new HistogramSnapshot(scale.exposed, counts, sum());
     }
 
     private int bucketOf(long value) {

@@ -1,6 +1,6 @@
 package io.synap.server.telemetry;
 
-import io.synap.server.hook.Hook;
+import io.synap.server.hook.HookType;
 import io.synap.server.hook.HookMeter;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -9,10 +9,10 @@ import java.util.function.IntSupplier;
 
 /** The metrics of the calls to the backend of an application. Thread-safe. */
 public final class HookMetrics implements HookMeter, MetricSource {
-    private record Outcome(Hook hook, String result) {}
+    private record Outcome(HookType hook, String result) {}
 
     private final Map<Outcome, LongAdder> calls = new ConcurrentHashMap<>();
-    private final Map<Hook, Histogram> durations = new ConcurrentHashMap<>();
+    private final Map<HookType, Histogram> durations = new ConcurrentHashMap<>();
     private final IntSupplier waiting;
 
     public HookMetrics(IntSupplier waiting) {
@@ -20,7 +20,7 @@ public final class HookMetrics implements HookMeter, MetricSource {
     }
 
     @Override
-    public void ended(Hook hook, String result, long nanos) {
+    public void ended(HookType hook, String result, long nanos) {
         calls.computeIfAbsent(new Outcome(hook, result), _ -> new LongAdder()).increment();
         if (nanos > 0) {
             durations.computeIfAbsent(hook, _ -> Histogram.ofRequests()).record(nanos);

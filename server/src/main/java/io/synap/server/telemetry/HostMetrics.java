@@ -24,7 +24,7 @@ final class HostMetrics implements MetricSource {
             long memoryAvailable,
             long diskTotal,
             long diskFree,
-            DiskTraffic traffic) {}
+            DiskIoStats traffic) {}
 
     private final SystemInfo system = new SystemInfo();
     private final CentralProcessor processor = system.getHardware().getProcessor();
@@ -91,7 +91,7 @@ final class HostMetrics implements MetricSource {
                 memory.getAvailable(),
                 total,
                 free,
-                DiskTraffic.read(system.getHardware()));
+                DiskIoStats.read(system.getHardware()));
     }
 
     /** The folder, or its nearest parent that exists. */

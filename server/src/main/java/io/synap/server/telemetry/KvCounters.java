@@ -5,24 +5,24 @@ package io.synap.server.telemetry;
  * it.
  */
 public final class KvCounters {
-    private static final int OUTCOMES = KvOutcome.values().length;
+    private static final int OUTCOMES = KvStatusLabel.values().length;
 
-    private final CounterArray cells = new CounterArray(KvCommand.values().length * OUTCOMES);
+    private final CounterArray cells = new CounterArray(KvOperationLabel.values().length * OUTCOMES);
 
     KvCounters() {}
 
     /** Counts several operations at once. */
-    public void count(KvCommand command, KvOutcome outcome, long operations) {
+    public void count(KvOperationLabel command, KvStatusLabel outcome, long operations) {
         cells.addOwned(index(command, outcome), operations);
     }
 
-    long get(KvCommand command, KvOutcome outcome) {
+    long get(KvOperationLabel command, KvStatusLabel outcome) {
         return cells.get(index(command, outcome));
     }
 
     // The order of constants only matters within this process.
     @SuppressWarnings("EnumOrdinal")
-    private static int index(KvCommand command, KvOutcome outcome) {
+    private static int index(KvOperationLabel command, KvStatusLabel outcome) {
         return command.ordinal() * OUTCOMES + outcome.ordinal();
     }
 }

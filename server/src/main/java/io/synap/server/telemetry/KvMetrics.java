@@ -1,19 +1,19 @@
 package io.synap.server.telemetry;
 
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 import org.jspecify.annotations.Nullable;
 
 /** The metrics of the key-value store, summed over the event loops. Thread-safe. */
 final class KvMetrics implements MetricSource {
-    final PerLoop<KvCounters> counters = new PerLoop<>(KvCounters::new);
-    final PerLoop<KvTimer> timers = new PerLoop<>(KvTimer::new);
+    final PerEventLoopMetrics<KvCounters> counters = new PerEventLoopMetrics<>(KvCounters::new);
+    final PerEventLoopMetrics<KvTimer> timers = new PerEventLoopMetrics<>(KvTimer::new);
     private volatile @Nullable KvGauges gauges;
 
     void watch(KvGauges store) {
         gauges = store;
     }
 
-    long total(KvCommand command, KvOutcome outcome) {
+    long total(KvOperationLabel command, KvStatusLabel outcome) {
         return counters.sum(ofLoop -> ofLoop.get(command, outcome));
     }
 
@@ -24,7 +24,7 @@ final class KvMetrics implements MetricSource {
                 "kv_operation_duration_seconds",
                 "Duration of key-value operations; in pipelined batches, the mean.",
                 points -> {
-                    for (KvCommand command : KvCommand.values()) {
+                    for (KvOperationLabel command : KvOperationLabel.values()) {
                         points.add(durations(command), "operation", command.label());
                     }
                 });
@@ -35,8 +35,8 @@ final class KvMetrics implements MetricSource {
     }
 
     private void collectOperations(MetricFamilies.Points<Number> points) {
-        for (KvCommand command : KvCommand.values()) {
-            for (KvOutcome outcome : KvOutcome.values()) {
+        for (KvOperationLabel command : KvOperationLabel.values()) {
+            for (KvStatusLabel outcome : KvStatusLabel.values()) {
                 long count = total(command, outcome);
                 if (count > 0) {
                     points.add(count, "operation", command.label(), "status", outcome.label());
@@ -45,7 +45,7 @@ final class KvMetrics implements MetricSource {
         }
     }
 
-    Histogram durations(KvCommand command) {
+    Histogram durations(KvOperationLabel command) {
         Histogram sum = Histogram.ofOperations();
         timers.forEach(timer -> sum.add(timer.of(command)));
         return sum;
@@ -53,7 +53,7 @@ final class KvMetrics implements MetricSource {
 
     private static void collectStore(MetricFamilies families, KvGauges store) {
         families.gauge("kv_keys_total", "Keys by shard.", points -> {
-            for (int shard = 0; shard < Slots.SHARDS; shard++) {
+            for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
                 points.add(store.keys(shard), "shard", Integer.toString(shard));
             }
         });

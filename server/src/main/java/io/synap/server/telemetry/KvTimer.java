@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * operations, and the histogram has the mean of the batch for each operation. Sum and count are exact.
  */
 public final class KvTimer {
-    private final Map<KvCommand, Histogram> histograms = new EnumMap<>(KvCommand.class);
+    private final Map<KvOperationLabel, Histogram> histograms = new EnumMap<>(KvOperationLabel.class);
 
     KvTimer() {
-        for (KvCommand command : KvCommand.values()) {
+        for (KvOperationLabel command : KvOperationLabel.values()) {
             histograms.put(command, Histogram.ofOperations());
         }
     }
@@ -27,11 +27,11 @@ public final class KvTimer {
      * @param nanos their total duration
      * @param span null if the batch is not traced
      */
-    public void record(KvCommand command, long operations, long nanos, @Nullable RequestSpan span) {
+    public void record(KvOperationLabel command, long operations, long nanos, @Nullable RequestSpan span) {
         of(command).recordOwned(operations, nanos, span);
     }
 
-    Histogram of(KvCommand command) {
+    Histogram of(KvOperationLabel command) {
         Histogram histogram = histograms.get(command);
         if (histogram == null) {
             throw new IllegalStateException();

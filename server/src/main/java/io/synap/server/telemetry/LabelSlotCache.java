@@ -1,7 +1,7 @@
 package io.synap.server.telemetry;
 
-import io.synap.protocol.memory.Memory;
-import io.synap.protocol.operation.NameText;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.NameFormatter;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -18,31 +18,31 @@ final class LabelSlotCache {
     private static final VarHandle ARRAY_LONG =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-    private final LabelNames names;
+    private final BoundedLabelValues names;
     private final byte[] @Nullable [] cachedNames = new byte[CACHED][];
     private final int[] cachedSlots = new int[CACHED];
 
-    LabelSlotCache(LabelNames names) {
+    LabelSlotCache(BoundedLabelValues names) {
         this.names = names;
     }
 
     /** The slot of a name. A new name only gets a slot if {@code known} is true. */
     int slotOf(long name, int length, boolean known) {
-        if (length > LabelNames.NAME_BYTES_MAX) {
-            return LabelNames.OTHER;
+        if (length > BoundedLabelValues.NAME_BYTES_MAX) {
+            return BoundedLabelValues.OTHER;
         }
         int place = place(name, length);
         byte[] cached = cachedNames[place];
-        if (cached != null && Memory.same(name, length, cached)) {
+        if (cached != null && RawMemory.same(name, length, cached)) {
             return cachedSlots[place];
         }
-        return find(Memory.toArray(name, length), place, known);
+        return find(RawMemory.toArray(name, length), place, known);
     }
 
     /** As {@link #slotOf(long, int, boolean)}, for a name on the heap. */
     int slotOf(byte[] name, boolean known) {
-        if (name.length > LabelNames.NAME_BYTES_MAX) {
-            return LabelNames.OTHER;
+        if (name.length > BoundedLabelValues.NAME_BYTES_MAX) {
+            return BoundedLabelValues.OTHER;
         }
         int place = place(name);
         byte[] cached = cachedNames[place];
@@ -53,9 +53,9 @@ final class LabelSlotCache {
     }
 
     private int find(byte[] name, int place, boolean known) {
-        String text = NameText.of(name);
+        String text = NameFormatter.of(name);
         int slot = known ? names.slotOf(text) : names.find(text);
-        if (known || slot != LabelNames.OTHER) {
+        if (known || slot != BoundedLabelValues.OTHER) {
             cachedNames[place] = name;
             cachedSlots[place] = slot;
         }
@@ -65,11 +65,11 @@ final class LabelSlotCache {
     /** Most names differ at their start or end, so the middle of a long name is ignored. */
     private static int place(long name, int length) {
         if (length >= Long.BYTES) {
-            return place(Memory.getLong(name), Memory.getLong(name + length - Long.BYTES), length);
+            return place(RawMemory.getLong(name), RawMemory.getLong(name + length - Long.BYTES), length);
         }
         long all = 0;
         for (int i = 0; i < length; i++) {
-            all = all << Byte.SIZE | (Memory.getByte(name + i) & 0xff);
+            all = all << Byte.SIZE | (RawMemory.getByte(name + i) & 0xff);
         }
         return place(all, 0, length);
     }

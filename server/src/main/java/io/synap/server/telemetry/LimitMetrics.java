@@ -1,13 +1,13 @@
 package io.synap.server.telemetry;
 
-import io.synap.server.limit.Limit;
+import io.synap.server.limit.LimitHitCounter;
 
 /** How often limits were reached. Stateless. */
 final class LimitMetrics implements MetricSource {
     @Override
     public void collect(MetricFamilies families) {
         families.counter("limits_reached_total", "What was refused or closed because of a limit, by limit.", points -> {
-            for (Limit limit : Limit.values()) {
+            for (LimitHitCounter limit : LimitHitCounter.values()) {
                 points.add(limit.count(), "limit", limit.label());
             }
         });

@@ -1,10 +1,10 @@
 package io.synap.server.telemetry;
 
 import io.synap.analysis.store.AlertCounters;
-import io.synap.analysis.store.LogCounters;
+import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.analysis.store.ReplayCounters;
 import io.synap.analysis.store.RequestCounters;
-import io.synap.analysis.store.WindowCounters;
+import io.synap.analysis.store.RollupCounters;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -12,11 +12,11 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** The metrics of log analysis. No label names a project or a source, because there can be thousands. Thread-safe. */
 public final class LogAnalysisMetrics implements MetricSource {
-    private final LogCounters counters;
+    private final LogAnalysisCounters counters;
     private final AiMetrics ai;
     private final JobMetrics jobs;
 
-    public LogAnalysisMetrics(LogCounters counters) {
+    public LogAnalysisMetrics(LogAnalysisCounters counters) {
         this.counters = counters;
         this.ai = new AiMetrics(counters.ai);
         this.jobs = new JobMetrics(counters.jobs);
@@ -24,7 +24,7 @@ public final class LogAnalysisMetrics implements MetricSource {
 
     /** Only these metrics, for a process that is no server. */
     public String text() {
-        MetricFamilies families = new MetricFamilies(TextFormat.PROMETHEUS, "synap_", Map.of(), (family, cause) -> {
+        MetricFamilies families = new MetricFamilies(ExpositionFormat.PROMETHEUS, "synap_", Map.of(), (family, cause) -> {
             throw new IllegalStateException(family, cause);
         });
         collect(families);
@@ -114,7 +114,7 @@ public final class LogAnalysisMetrics implements MetricSource {
     }
 
     private void collectWindows(MetricFamilies to) {
-        WindowCounters windows = counters.windows;
+        RollupCounters windows = counters.windows;
         to.counter(
                 "monitor_window_records_total",
                 "Records of requests that were read for windows, by result.",

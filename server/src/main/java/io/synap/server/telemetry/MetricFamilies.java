@@ -1,6 +1,6 @@
 package io.synap.server.telemetry;
 
-import io.synap.server.performance.Distribution;
+import io.synap.server.performance.HistogramSnapshot;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -24,18 +24,18 @@ public final class MetricFamilies {
 
     /** Writes the line or lines of one value. */
     private interface Sample<T> {
-        void write(FamilyText text, String labels, T value);
+        void write(MetricFamilyWriter text, String labels, T value);
     }
 
-    private final Map<String, FamilyText> families = new TreeMap<>();
-    private final TextFormat format;
+    private final Map<String, MetricFamilyWriter> families = new TreeMap<>();
+    private final ExpositionFormat format;
     private final String prefix;
     private final Map<String, String> constantLabels;
     private final BiConsumer<String, Throwable> failures;
 
     /** @param failures receives the name of a failed family or source, and the reason */
     MetricFamilies(
-            TextFormat format,
+            ExpositionFormat format,
             String prefix,
             Map<String, String> constantLabels,
             BiConsumer<String, Throwable> failures) {
@@ -52,12 +52,12 @@ public final class MetricFamilies {
 
     /** Adds a value that only grows while the server runs. The name ends with {@code _total}. */
     public void counter(String name, String help, Consumer<Points<Number>> values) {
-        family(name, "counter", help, values, MetricFamilies::sum, FamilyText::number);
+        family(name, "counter", help, values, MetricFamilies::sum, MetricFamilyWriter::number);
     }
 
     /** Adds a value that can grow and shrink. */
     public void gauge(String name, String help, Consumer<Points<Number>> values) {
-        family(name, "gauge", help, values, MetricFamilies::sum, FamilyText::number);
+        family(name, "gauge", help, values, MetricFamilies::sum, MetricFamilyWriter::number);
     }
 
     /** Adds a distribution. Empty ones are left out. */
@@ -67,12 +67,12 @@ public final class MetricFamilies {
                 points.add(value, labels);
             }
         });
-        family(name, "histogram", help, recorded, Histogram::plus, FamilyText::histogram);
+        family(name, "histogram", help, recorded, Histogram::plus, MetricFamilyWriter::histogram);
     }
 
     /** Adds a distribution with buckets of its own. */
-    void distribution(String name, String help, Consumer<Points<Distribution>> values) {
-        family(name, "histogram", help, values, Distribution::plus, FamilyText::distribution);
+    void distribution(String name, String help, Consumer<Points<HistogramSnapshot>> values) {
+        family(name, "histogram", help, values, HistogramSnapshot::plus, MetricFamilyWriter::distribution);
     }
 
     private <T> void family(
@@ -86,8 +86,8 @@ public final class MetricFamilies {
             Map<String, T> points = new LinkedHashMap<>();
             values.accept((value, labels) -> points.merge(labels(labels), value, sum));
             if (!points.isEmpty()) {
-                FamilyText text =
-                        families.computeIfAbsent(prefix + name, full -> new FamilyText(format, full, type, help));
+                MetricFamilyWriter text =
+                        families.computeIfAbsent(prefix + name, full -> new MetricFamilyWriter(format, full, type, help));
                 points.forEach((labels, value) -> sample.write(text, labels, value));
             }
         });
@@ -123,7 +123,7 @@ public final class MetricFamilies {
         StringBuilder text = new StringBuilder();
         all.forEach((name, value) -> {
             text.append(text.isEmpty() ? "" : ",").append(name).append("=\"");
-            TextFormat.escape(value, text);
+            ExpositionFormat.escape(value, text);
             text.append('"');
         });
         return text.toString();

@@ -1,6 +1,6 @@
 package io.synap.server.telemetry;
 
-import io.synap.analysis.alert.ServerFigures;
+import io.synap.analysis.alert.ServerMetricSource;
 import io.synap.server.performance.CustomMetrics;
 import io.synap.server.performance.PerformanceMonitor;
 import java.util.Map;
@@ -21,7 +21,7 @@ public final class PerformanceMetrics implements MetricSource {
     public void collect(MetricFamilies families) {
         families.gauge("performance_findings", "Resources and operations that are over their thresholds.", points -> {
             Map<String, Long> counts = monitor.findings();
-            ServerFigures.METRICS.forEach(metric -> points.add(counts.getOrDefault(metric, 0L), "metric", metric));
+            ServerMetricSource.METRICS.forEach(metric -> points.add(counts.getOrDefault(metric, 0L), "metric", metric));
         });
         for (CustomMetrics.Metric metric : monitor.custom().all()) {
             String name = PREFIX + metric.name();

@@ -3,7 +3,7 @@ package io.synap.server.telemetry;
 import com.sun.management.OperatingSystemMXBean;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.netty.util.internal.PlatformDependent;
-import io.synap.server.node.RequestMemory;
+import io.synap.server.node.RequestHeapBudget;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
@@ -37,13 +37,13 @@ public final class ProcessMetrics implements MetricSource {
             points.add(PlatformDependent.maxDirectMemory(), "type", "direct_max");
         });
         families.gauge("request_memory_bytes", "Heap of requests that are not answered yet.", points -> {
-            points.add(RequestMemory.OF_PROCESS.taken(), "type", "taken");
-            points.add(RequestMemory.OF_PROCESS.bytesMax(), "type", "max");
+            points.add(RequestHeapBudget.OF_PROCESS.taken(), "type", "taken");
+            points.add(RequestHeapBudget.OF_PROCESS.bytesMax(), "type", "max");
         });
         families.counter(
                 "request_memory_refused_total",
                 "Requests refused because they were too large or the heap for requests was used up.",
-                points -> points.add(RequestMemory.OF_PROCESS.refused()));
+                points -> points.add(RequestHeapBudget.OF_PROCESS.refused()));
         if (system instanceof UnixOperatingSystemMXBean files) {
             families.gauge(
                     "process_open_fds",

@@ -4,13 +4,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The metrics of pub/sub, summed over the event loops. Thread-safe. */
 final class PubSubMetrics implements MetricSource {
-    private final LabelNames names;
-    final PerLoop<ChannelCounters> counters;
+    private final BoundedLabelValues names;
+    final PerEventLoopMetrics<ChannelCounters> counters;
     private volatile @Nullable PubSubGauges gauges;
 
-    PubSubMetrics(LabelNames names) {
+    PubSubMetrics(BoundedLabelValues names) {
         this.names = names;
-        this.counters = new PerLoop<>(() -> new ChannelCounters(names));
+        this.counters = new PerEventLoopMetrics<>(() -> new ChannelCounters(names));
     }
 
     void watch(PubSubGauges hub) {
@@ -71,12 +71,12 @@ final class PubSubMetrics implements MetricSource {
         long[] bySlot = new long[names.slotCount()];
         hub.channels((channel, count) -> bySlot[names.slotOf(channel)] += count);
         long rest = hub.subscriptions();
-        for (int slot = LabelNames.OTHER + 1; slot < bySlot.length; slot++) {
+        for (int slot = BoundedLabelValues.OTHER + 1; slot < bySlot.length; slot++) {
             if (bySlot[slot] > 0) {
                 points.add(bySlot[slot], "topic", names.label(slot));
                 rest -= bySlot[slot];
             }
         }
-        points.add(Math.max(0, rest), "topic", names.label(LabelNames.OTHER));
+        points.add(Math.max(0, rest), "topic", names.label(BoundedLabelValues.OTHER));
     }
 }

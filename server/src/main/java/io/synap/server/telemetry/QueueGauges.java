@@ -16,7 +16,7 @@ public interface QueueGauges {
      * @param consumers number of consumers with messages in flight
      * @param oldestMillis age of the oldest message that can be received; 0 if there is none
      */
-    record Figures(
+    record GaugeValues(
             String queue,
             List<Long> readyByPriority,
             long delayed,
@@ -26,7 +26,7 @@ public interface QueueGauges {
             long oldestMillis) {}
 
     /** Visits all queues in a fixed order. */
-    void forEach(Consumer<Figures> action);
+    void forEach(Consumer<GaugeValues> action);
 
     /** The memory of all queues in bytes, as counted for {@code memory.max}. */
     long usedBytes();

@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The metrics of queues. Thread-safe. */
 final class QueueMetrics implements MetricSource {
-    private final LabelNames names;
+    private final BoundedLabelValues names;
     private volatile @Nullable QueueGauges gauges;
 
-    QueueMetrics(LabelNames names) {
+    QueueMetrics(BoundedLabelValues names) {
         this.names = names;
     }
 
@@ -79,7 +79,7 @@ final class QueueMetrics implements MetricSource {
         private long consumers;
         private long oldestMillis;
 
-        void add(QueueGauges.Figures queue) {
+        void add(QueueGauges.GaugeValues queue) {
             for (int priority = 0; priority < readyByPriority.length; priority++) {
                 readyByPriority[priority] += queue.readyByPriority().get(priority);
             }

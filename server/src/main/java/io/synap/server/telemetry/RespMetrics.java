@@ -2,7 +2,7 @@ package io.synap.server.telemetry;
 
 /** The metrics of the Redis protocol, summed over the event loops. Thread-safe. */
 final class RespMetrics implements MetricSource {
-    final PerLoop<LoopCounters<RespCounter>> counters = new PerLoop<>(() -> new LoopCounters<>(RespCounter.class));
+    final PerEventLoopMetrics<EventLoopCounters<RespCounter>> counters = new PerEventLoopMetrics<>(() -> new EventLoopCounters<>(RespCounter.class));
 
     long sum(RespCounter counter) {
         return counters.sum(ofLoop -> ofLoop.get(counter));

@@ -2,9 +2,9 @@ package io.synap.server.telemetry;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.completion.Requester;
+import io.synap.server.completion.OperationRequester;
 import io.synap.server.config.MetricsConfig;
-import io.synap.server.performance.Distribution;
+import io.synap.server.performance.HistogramSnapshot;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -29,37 +29,37 @@ public final class Telemetry implements AutoCloseable {
     private final KvMetrics kv = new KvMetrics();
     private final RespMetrics resp = new RespMetrics();
     private final HttpMetrics http = new HttpMetrics();
-    private final SseCounts sse = new SseCounts();
-    private final McpCounts mcp = new McpCounts();
+    private final SseStreamMetrics sse = new SseStreamMetrics();
+    private final McpToolMetrics mcp = new McpToolMetrics();
     private final WebSocketMetrics webSockets = new WebSocketMetrics();
     private final PersistenceMetrics persistence = new PersistenceMetrics();
-    private final LoggedProblems problems = LoggedProblems.watch();
+    private final LoggedErrorMetrics problems = LoggedErrorMetrics.watch();
     private final QueueMetrics queues;
-    private final Map<NamedFamily, NamedMetrics> named = new EnumMap<>(NamedFamily.class);
-    private final ProcessingMetrics processing;
-    private final EventMetrics events;
+    private final Map<ResourceMetricFamily, PerResourceMetrics> named = new EnumMap<>(ResourceMetricFamily.class);
+    private final ConsumerProcessingMetrics processing;
+    private final StreamEventMetrics events;
     private final PubSubMetrics pubSub;
     private final List<MetricSource> sources =
             new CopyOnWriteArrayList<>(List.of(kv, resp, http, webSockets, sse, mcp, persistence));
-    private @Nullable Exposition exposition;
+    private @Nullable PrometheusExposition exposition;
 
     /** @param dataFolder folder in the file system whose free space is reported */
     public Telemetry(MetricsConfig config, Path dataFolder) {
         this.config = config;
         this.dataFolder = dataFolder;
-        Map<NamedFamily, LabelNames> names = new EnumMap<>(NamedFamily.class);
-        for (NamedFamily family : NamedFamily.values()) {
-            LabelNames ofFamily = new LabelNames(
+        Map<ResourceMetricFamily, BoundedLabelValues> names = new EnumMap<>(ResourceMetricFamily.class);
+        for (ResourceMetricFamily family : ResourceMetricFamily.values()) {
+            BoundedLabelValues ofFamily = new BoundedLabelValues(
                     config.namesMax(),
-                    name -> family == NamedFamily.STREAM && name.startsWith(Requester.requestRoom("")));
+                    name -> family == ResourceMetricFamily.STREAM && name.startsWith(OperationRequester.requestRoom("")));
             names.put(family, ofFamily);
-            named.put(family, new NamedMetrics(family, ofFamily));
+            named.put(family, new PerResourceMetrics(family, ofFamily));
         }
-        this.queues = new QueueMetrics(Objects.requireNonNull(names.get(NamedFamily.QUEUE)));
-        this.events = new EventMetrics(Objects.requireNonNull(names.get(NamedFamily.STREAM)));
-        this.pubSub = new PubSubMetrics(new LabelNames(config.namesMax()));
+        this.queues = new QueueMetrics(Objects.requireNonNull(names.get(ResourceMetricFamily.QUEUE)));
+        this.events = new StreamEventMetrics(Objects.requireNonNull(names.get(ResourceMetricFamily.STREAM)));
+        this.pubSub = new PubSubMetrics(new BoundedLabelValues(config.namesMax()));
         sources.addAll(named.values());
-        this.processing = new ProcessingMetrics(named.values());
+        this.processing = new ConsumerProcessingMetrics(named.values());
         sources.add(processing);
         sources.add(new LimitMetrics());
         sources.add(problems);
@@ -79,12 +79,12 @@ public final class Telemetry implements AutoCloseable {
     }
 
     /** Counters for one more event loop. */
-    public LoopCounters<RespCounter> newRespCounters() {
+    public EventLoopCounters<RespCounter> newRespCounters() {
         return resp.counters.add();
     }
 
     /** Counters for one more event loop. */
-    public NamedCounters newNamedCounters(NamedFamily family) {
+    public PerResourceCounters newNamedCounters(ResourceMetricFamily family) {
         return Objects.requireNonNull(named.get(family)).counters.add();
     }
 
@@ -94,12 +94,12 @@ public final class Telemetry implements AutoCloseable {
     }
 
     /** The value of the family's label for a name; several names may share one. */
-    public String label(NamedFamily family, String name) {
+    public String label(ResourceMetricFamily family, String name) {
         return Objects.requireNonNull(named.get(family)).label(name);
     }
 
     /** Counters for one more event loop. */
-    public EventCounters newEventCounters() {
+    public StreamEventCounters newEventCounters() {
         return events.counters.add();
     }
 
@@ -118,11 +118,11 @@ public final class Telemetry implements AutoCloseable {
         return http;
     }
 
-    public SseCounts sse() {
+    public SseStreamMetrics sse() {
         return sse;
     }
 
-    public McpCounts mcp() {
+    public McpToolMetrics mcp() {
         return mcp;
     }
 
@@ -157,13 +157,13 @@ public final class Telemetry implements AutoCloseable {
     }
 
     /** The number of key-value operations with this outcome since the start. */
-    public long kvOperations(KvCommand command, KvOutcome outcome) {
+    public long kvOperations(KvOperationLabel command, KvStatusLabel outcome) {
         return kv.total(command, outcome);
     }
 
     /** The number of key-value operations with this outcome since the start. */
-    public long kvOperations(KvOutcome outcome) {
-        return Stream.of(KvCommand.values())
+    public long kvOperations(KvStatusLabel outcome) {
+        return Stream.of(KvOperationLabel.values())
                 .mapToLong(command -> kv.total(command, outcome))
                 .sum();
     }
@@ -189,14 +189,14 @@ public final class Telemetry implements AutoCloseable {
     }
 
     /** Of the operations that have run, by name. */
-    Map<String, Distribution> durations() {
-        Map<String, Distribution> all = new HashMap<>();
+    Map<String, HistogramSnapshot> durations() {
+        Map<String, HistogramSnapshot> all = new HashMap<>();
         BiConsumer<String, Histogram> add = (name, histogram) -> {
             if (histogram.count() > 0) {
-                all.merge(name, histogram.distribution(), Distribution::plus);
+                all.merge(name, histogram.distribution(), HistogramSnapshot::plus);
             }
         };
-        Stream.of(KvCommand.values()).forEach(command -> add.accept("kv." + command.label(), kv.durations(command)));
+        Stream.of(KvOperationLabel.values()).forEach(command -> add.accept("kv." + command.label(), kv.durations(command)));
         named.values().forEach(family -> family.forEachDuration(add));
         http.forEachDuration(add);
         add.accept(FSYNC, fsyncs());
@@ -210,7 +210,7 @@ public final class Telemetry implements AutoCloseable {
             return false;
         }
         return operation.equals(FSYNC)
-                || operation.equals("kv." + KvCommand.ofLabel(parts[1]).label())
+                || operation.equals("kv." + KvOperationLabel.ofLabel(parts[1]).label())
                 || named.keySet().stream()
                         .anyMatch(family ->
                                 operation.equals(family.prefix() + "." + family.operation(family.operation(parts[1]))))
@@ -226,7 +226,7 @@ public final class Telemetry implements AutoCloseable {
      * All metrics as text. It reads files and takes milliseconds, much more the first time, so it must not be called on
      * an event loop.
      */
-    public String scrape(TextFormat format) {
+    public String scrape(ExpositionFormat format) {
         return exposition().scrape(format);
     }
 
@@ -239,9 +239,9 @@ public final class Telemetry implements AutoCloseable {
         }
     }
 
-    private synchronized Exposition exposition() {
+    private synchronized PrometheusExposition exposition() {
         if (exposition == null) {
-            exposition = new Exposition(config, dataFolder, sources);
+            exposition = new PrometheusExposition(config, dataFolder, sources);
         }
         return exposition;
     }

@@ -5,7 +5,7 @@ import java.util.TreeMap;
 
 /** The metrics of WebSockets, summed over the event loops. Thread-safe. */
 final class WebSocketMetrics implements MetricSource {
-    final PerLoop<WebSocketCounters> counters = new PerLoop<>(WebSocketCounters::new);
+    final PerEventLoopMetrics<WebSocketCounters> counters = new PerEventLoopMetrics<>(WebSocketCounters::new);
 
     @Override
     public void collect(MetricFamilies families) {

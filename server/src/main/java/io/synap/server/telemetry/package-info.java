@@ -1,7 +1,7 @@
 /**
  * The metrics of the server, and their output for Prometheus.
  *
- * <p>Each event loop has its own counters ({@link KvCounters}, {@link KvTimer}, {@link LoopCounters}), which no other
+ * <p>Each event loop has its own counters ({@link KvCounters}, {@link KvTimer}, {@link EventLoopCounters}), which no other
  * thread writes, so that counting is a plain add. A scrape adds them up on another thread. Start with {@link
  * Telemetry}.
  */

@@ -8,13 +8,13 @@ public final class PeerTls {
     /** Without TLS. */
     public static final PeerTls NONE = new PeerTls(null);
 
-    private final @Nullable Certificates own;
+    private final @Nullable CertificateReloader own;
 
-    private PeerTls(@Nullable Certificates own) {
+    private PeerTls(@Nullable CertificateReloader own) {
         this.own = own;
     }
 
-    public static PeerTls of(Certificates own) {
+    public static PeerTls of(CertificateReloader own) {
         return new PeerTls(own);
     }
 

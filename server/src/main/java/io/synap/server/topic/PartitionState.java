@@ -1,7 +1,7 @@
 package io.synap.server.topic;
 
-import io.synap.engine.stream.Room;
-import io.synap.protocol.operation.Numbering;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.operation.EpochSequenceNumbers;
 
 /**
  * A copy of the state of a partition's room.
@@ -10,14 +10,14 @@ import io.synap.protocol.operation.Numbering;
  * @param nextOffset the offset of the next event
  */
 public record PartitionState(
-        long epoch, long firstOffset, long nextOffset, long events, long bytes, Room.Config config) {
-    static PartitionState of(Room room) {
+        long epoch, long firstOffset, long nextOffset, long events, long bytes, StreamRoom.Config config) {
+    static PartitionState of(StreamRoom room) {
         return new PartitionState(
                 room.epoch(), room.firstOffset(), room.nextOffset(), room.length(), room.bytes(), room.config());
     }
 
     /** How many events a group with this committed offset has not read. */
     public long lag(long committed) {
-        return committed >= nextOffset ? 0 : Numbering.count(Math.max(committed, firstOffset), nextOffset);
+        return committed >= nextOffset ? 0 : EpochSequenceNumbers.count(Math.max(committed, firstOffset), nextOffset);
     }
 }

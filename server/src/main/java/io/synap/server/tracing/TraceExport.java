@@ -22,10 +22,10 @@ public final class TraceExport implements AutoCloseable {
     private static final long STOP_SECONDS_MAX = 2;
 
     private final OpenTelemetrySdk sdk;
-    private final CountedExporter exporter;
+    private final CountingSpanExporter exporter;
     private final Tracing tracing;
 
-    private TraceExport(OpenTelemetrySdk sdk, CountedExporter exporter, double share) {
+    private TraceExport(OpenTelemetrySdk sdk, CountingSpanExporter exporter, double share) {
         this.sdk = sdk;
         this.exporter = exporter;
         this.tracing = new Tracing(sdk.getTracer(SCOPE), share);
@@ -48,7 +48,7 @@ public final class TraceExport implements AutoCloseable {
      * @throws IOException if the variables are wrong; the message says which
      */
     public static TraceExport start(Map<String, String> environment, String version) throws IOException {
-        CountedExporter exporter = new CountedExporter();
+        CountingSpanExporter exporter = new CountingSpanExporter();
         double[] share = {1};
         try {
             OpenTelemetrySdk sdk = OtelSettings.builder("traces", environment, Map.of(), version)

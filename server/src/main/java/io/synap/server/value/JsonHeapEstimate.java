@@ -101,7 +101,7 @@ public final class JsonHeapEstimate {
                 if (inList && depth == argumentDepth + 1 && ++elements >= ELEMENTS_MAX) {
                     throw new SynapException(
                             ErrorCode.INVALID_ARGUMENT,
-                            "field '" + Fields.shorten(name(document))
+                            "field '" + JsonObjectReader.shorten(name(document))
                                     + "' holds more elements than limits.command_batch_max allows");
                 }
             }

@@ -1,6 +1,6 @@
 package io.synap.server.value;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.util.Base64;
 
 /** Writes a large value in slices, in JSON or unchanged. Confined to its event loop. */
@@ -8,11 +8,11 @@ public final class LargeJsonWriter {
     private static final byte[] QUOTE = {'"'};
     private static final byte[] COMMA = {','};
 
-    private final LargeBody body;
+    private final LargeValueBody body;
     private final LargeValueSlices slices;
     private boolean started;
 
-    public LargeJsonWriter(LargeBody body) {
+    public LargeJsonWriter(LargeValueBody body) {
         this.body = body;
         this.slices = new LargeValueSlices(body);
     }
@@ -23,7 +23,7 @@ public final class LargeJsonWriter {
     }
 
     /** Writes the next slice, or nothing while the value is checked. Returns true after the last slice. */
-    public boolean next(JsonOutput out) {
+    public boolean next(JsonResultEncoder out) {
         if (slices.check()) {
             return false;
         }
@@ -51,19 +51,19 @@ public final class LargeJsonWriter {
         return true;
     }
 
-    private void write(JsonOutput out) {
+    private void write(JsonResultEncoder out) {
         boolean first = slices.position() == 0;
-        NativeText slice = slices.next();
-        if (body.form() == LargeBody.Form.OCTETS) {
+        NativeByteString slice = slices.next();
+        if (body.form() == LargeValueBody.Form.OCTETS) {
             if (!first) {
                 out.raw(COMMA);
             }
             out.octets(slice.address(), slice.length());
-        } else if (body.form() == LargeBody.Form.TEXT && slices.isText()) {
+        } else if (body.form() == LargeValueBody.Form.TEXT && slices.isText()) {
             out.textPart(slice.address(), slice.length());
         } else {
-            byte[] bytes = Memory.toArray(slice.address(), slice.length());
-            out.raw(body.form() == LargeBody.Form.TEXT ? Base64.getEncoder().encode(bytes) : bytes);
+            byte[] bytes = RawMemory.toArray(slice.address(), slice.length());
+            out.raw(body.form() == LargeValueBody.Form.TEXT ? Base64.getEncoder().encode(bytes) : bytes);
         }
     }
 }

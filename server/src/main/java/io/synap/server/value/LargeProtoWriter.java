@@ -10,22 +10,22 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LargeProtoWriter {
     private final long request;
-    private final LargeBody body;
+    private final LargeValueBody body;
     private final LargeValueSlices slices;
-    private @Nullable ProtoOutput around;
+    private @Nullable ProtoResultEncoder around;
 
-    public LargeProtoWriter(long request, LargeBody body) {
+    public LargeProtoWriter(long request, LargeValueBody body) {
         this.request = request;
         this.body = body;
         this.slices = new LargeValueSlices(body);
     }
 
     /** Writes the next part, or nothing while the value is checked. Returns true after the last part. */
-    public boolean next(ProtoOutput out) {
+    public boolean next(ProtoResultEncoder out) {
         if (slices.check()) {
             return false;
         }
-        ProtoOutput reply = around;
+        ProtoResultEncoder reply = around;
         if (reply == null) {
             reply = begin();
             around = reply;
@@ -33,7 +33,7 @@ public final class LargeProtoWriter {
             reply.copyBefore(before);
             out.raw(before);
         }
-        NativeText slice = slices.next();
+        NativeByteString slice = slices.next();
         out.raw(slice.address(), slice.length());
         if (slices.hasNext()) {
             return false;
@@ -48,9 +48,9 @@ public final class LargeProtoWriter {
         body.close();
     }
 
-    private ProtoOutput begin() {
-        boolean text = body.form() == LargeBody.Form.TEXT && slices.isText();
-        ProtoOutput reply = ProtoOutput.ofAnswers(256).begin(request);
+    private ProtoResultEncoder begin() {
+        boolean text = body.form() == LargeValueBody.Form.TEXT && slices.isText();
+        ProtoResultEncoder reply = ProtoResultEncoder.ofAnswers(256).begin(request);
         body.frame().before(reply, text);
         reply.leaveOut(text, body.value().length());
         body.frame().after(reply, text);

@@ -13,14 +13,14 @@ final class LargeValueSlices {
     private static final int CHECKED_PER_STEP = 16;
 
     private final LargeValue value;
-    private final NativeText slice = new NativeText();
+    private final NativeByteString slice = new NativeByteString();
     private int state = Utf8.ACCEPT;
     private int checked;
     private int position;
 
-    LargeValueSlices(LargeBody body) {
+    LargeValueSlices(LargeValueBody body) {
         value = body.value();
-        checked = body.form() == LargeBody.Form.TEXT ? 0 : value.length();
+        checked = body.form() == LargeValueBody.Form.TEXT ? 0 : value.length();
     }
 
     /** Checks the next slices. Returns false, without any work, when the check is complete. */
@@ -49,7 +49,7 @@ final class LargeValueSlices {
     }
 
     /** The next slice; valid until the next call. */
-    NativeText next() {
+    NativeByteString next() {
         position += copy(position);
         return slice;
     }

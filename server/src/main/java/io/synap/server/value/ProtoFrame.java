@@ -25,7 +25,7 @@ public record ProtoFrame(List<ProtoRequest> requests, SessionId session, long an
      * @param frame must not change while the requests are in use
      * @throws SynapException MALFORMED
      */
-    static ProtoFrame read(byte[] frame, TextCache cache) {
+    static ProtoFrame read(byte[] frame, DecodedStringCache cache) {
         List<ProtoRequest> requests = new ArrayList<>();
         SessionId session = SessionId.NONE;
         long answeredBelow = 0;

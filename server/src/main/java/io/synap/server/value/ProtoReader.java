@@ -109,7 +109,7 @@ final class ProtoReader {
     }
 
     /** A text that many requests have, such as a name. */
-    String text(TextCache cache) {
+    String text(DecodedStringCache cache) {
         int length = length();
         String text = cache.get(bytes, at, length);
         at += length;

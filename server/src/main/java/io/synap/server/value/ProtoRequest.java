@@ -10,7 +10,7 @@ public final class ProtoRequest {
     private final byte[] frame;
     private final int from;
     private final int to;
-    private final TextCache cache;
+    private final DecodedStringCache cache;
     private final long id;
     private final String command;
     private final long number;
@@ -18,9 +18,9 @@ public final class ProtoRequest {
     private final @Nullable String durability;
     private final long replicas;
     private final long replicasTimeoutMillis;
-    private @Nullable Fields payload;
+    private @Nullable JsonObjectReader payload;
 
-    ProtoRequest(byte[] frame, int from, int to, TextCache cache) {
+    ProtoRequest(byte[] frame, int from, int to, DecodedStringCache cache) {
         this.frame = frame;
         this.from = from;
         this.to = to;
@@ -80,7 +80,7 @@ public final class ProtoRequest {
     /** Parses the arguments of a large frame now, on a worker thread, so that the event loop does not have to. */
     void readAhead() {
         try {
-            payload = Fields.of(tree());
+            payload = JsonObjectReader.of(tree());
         } catch (SynapException malformed) {
             // The event loop parses the arguments again, and the client receives the error then.
             payload = null;
@@ -112,10 +112,10 @@ public final class ProtoRequest {
      *
      * @throws SynapException MALFORMED
      */
-    public Fields payload() {
-        Fields read = payload;
+    public JsonObjectReader payload() {
+        JsonObjectReader read = payload;
         if (read == null) {
-            read = Fields.of(tree());
+            read = JsonObjectReader.of(tree());
             payload = read;
         }
         return read;
@@ -127,6 +127,6 @@ public final class ProtoRequest {
     }
 
     ObjectNode tree() {
-        return new ProtoInput(new ProtoReader(frame, from, to), cache).payload();
+        return new ProtoArgumentParser(new ProtoReader(frame, from, to), cache).payload();
     }
 }

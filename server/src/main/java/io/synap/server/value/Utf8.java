@@ -1,6 +1,6 @@
 package io.synap.server.value;
 
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -57,10 +57,10 @@ public final class Utf8 {
             if (now == ACCEPT) {
                 i = skipAscii(address, i, length);
                 if (i < length) {
-                    now = lead(Memory.getUnsignedByte(address + i++));
+                    now = lead(RawMemory.getUnsignedByte(address + i++));
                 }
             } else {
-                now = follow(now, Memory.getUnsignedByte(address + i++));
+                now = follow(now, RawMemory.getUnsignedByte(address + i++));
             }
         }
         return now;
@@ -90,10 +90,10 @@ public final class Utf8 {
 
     private static int skipAscii(long address, int from, int length) {
         int i = from;
-        while (i + 8 <= length && (Memory.getLong(address + i) & HIGH_BITS) == 0) {
+        while (i + 8 <= length && (RawMemory.getLong(address + i) & HIGH_BITS) == 0) {
             i += 8;
         }
-        while (i < length && Memory.getByte(address + i) >= 0) {
+        while (i < length && RawMemory.getByte(address + i) >= 0) {
             i++;
         }
         return i;

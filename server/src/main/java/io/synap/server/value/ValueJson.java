@@ -2,7 +2,7 @@ package io.synap.server.value;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BinaryNode;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import java.lang.ref.Reference;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +22,7 @@ public final class ValueJson {
     private ValueJson() {}
 
     /** Copies the value from a request's fields. */
-    public static void read(Fields fields, NativeText target) {
+    public static void read(JsonObjectReader fields, NativeByteString target) {
         String encoded = fields.textOrNull("value_base64");
         JsonNode value = fields.find("value");
         if (encoded == null) {
@@ -30,17 +30,17 @@ public final class ValueJson {
             return;
         }
         if (value != null) {
-            throw Fields.invalid("'value' and 'value_base64' exclude each other");
+            throw JsonObjectReader.invalid("'value' and 'value_base64' exclude each other");
         }
         try {
             target.set(Base64.getDecoder().decode(encoded));
         } catch (IllegalArgumentException wrong) {
-            throw Fields.invalid("field 'value_base64' is not base64");
+            throw JsonObjectReader.invalid("field 'value_base64' is not base64");
         }
     }
 
     /** Copies a value: a string as its text, bytes unchanged, any other value as compact JSON. */
-    public static void read(JsonNode value, NativeText target) {
+    public static void read(JsonNode value, NativeByteString target) {
         if (value instanceof BinaryNode bytes) {
             target.set(bytes.binaryValue());
         } else {
@@ -49,7 +49,7 @@ public final class ValueJson {
     }
 
     /** Writes field {@code name}, or {@code name_base64} together with {@code "encoding":"base64"}. */
-    public static void field(ValueOutput out, String name, long address, int length) {
+    public static void field(ResultEncoder out, String name, long address, int length) {
         named(out, name, address, length);
         if (!out.isBinary() && !Utf8.isValid(address, length)) {
             out.name("encoding").text("base64");
@@ -57,7 +57,7 @@ public final class ValueJson {
     }
 
     /** Writes field {@code name}, or {@code name_base64} for binary data if the output has no type for bytes. */
-    public static void named(ValueOutput out, String name, long address, int length) {
+    public static void named(ResultEncoder out, String name, long address, int length) {
         if (Utf8.isValid(address, length)) {
             out.name(name).text(address, length);
         } else {
@@ -65,17 +65,17 @@ public final class ValueJson {
         }
     }
 
-    /** Writes the name of a field with bytes. {@link ValueOutput#base64} must follow. */
-    public static ValueOutput namedBytes(ValueOutput out, String name) {
+    /** Writes the name of a field with bytes. {@link ResultEncoder#base64} must follow. */
+    public static ResultEncoder namedBytes(ResultEncoder out, String name) {
         return out.name(out.isBinary() ? name : name + "_base64");
     }
 
     /** Writes field {@code key}, or {@code key_base64} for binary data. */
-    public static void key(ValueOutput out, long address, int length) {
+    public static void key(ResultEncoder out, long address, int length) {
         named(out, "key", address, length);
     }
 
-    public static void key(ValueOutput out, NativeText name) {
+    public static void key(ResultEncoder out, NativeByteString name) {
         try {
             key(out, name.address(), name.length());
         } finally {
@@ -84,7 +84,7 @@ public final class ValueJson {
     }
 
     /** Writes a string. Binary data is written as bytes, or as {@code {"encoding":"base64","value_base64":…}}. */
-    public static void bare(ValueOutput out, long address, int length) {
+    public static void bare(ResultEncoder out, long address, int length) {
         if (Utf8.isValid(address, length)) {
             out.text(address, length);
             return;
@@ -99,7 +99,7 @@ public final class ValueJson {
     }
 
     /** Writes stored JSON as JSON, and any other value as a string. */
-    public static void natural(ValueOutput out, long address, int length) {
+    public static void natural(ResultEncoder out, long address, int length) {
         if (Utf8.isValid(address, length) && isNatural(address, length)) {
             out.verbatim(address, length);
         } else {
@@ -112,11 +112,11 @@ public final class ValueJson {
      * unchanged.
      */
     public static byte[] document(long address, int length, boolean string) {
-        byte[] stored = Memory.toArray(address, length);
-        if (!Utf8.isValid(address, length) || (!string && beginsLikeJson(stored) && JsonInput.isDocument(stored))) {
+        byte[] stored = RawMemory.toArray(address, length);
+        if (!Utf8.isValid(address, length) || (!string && beginsLikeJson(stored) && BoundedJsonParser.isDocument(stored))) {
             return stored;
         }
-        JsonOutput quoted = new JsonOutput(length + 2);
+        JsonResultEncoder quoted = new JsonResultEncoder(length + 2);
         quoted.text(address, length);
         return quoted.toArray();
     }
@@ -133,25 +133,25 @@ public final class ValueJson {
         if (length == 0) {
             return false;
         }
-        byte first = Memory.getByte(address);
-        byte last = Memory.getByte(address + length - 1);
+        byte first = RawMemory.getByte(address);
+        byte last = RawMemory.getByte(address + length - 1);
         return switch (first) {
-            case '{' -> last == '}' && JsonInput.isDocument(Memory.toArray(address, length));
-            case '[' -> last == ']' && JsonInput.isDocument(Memory.toArray(address, length));
-            case 't', 'f', 'n' -> length <= 5 && JsonInput.isDocument(Memory.toArray(address, length));
+            case '{' -> last == '}' && BoundedJsonParser.isDocument(RawMemory.toArray(address, length));
+            case '[' -> last == ']' && BoundedJsonParser.isDocument(RawMemory.toArray(address, length));
+            case 't', 'f', 'n' -> length <= 5 && BoundedJsonParser.isDocument(RawMemory.toArray(address, length));
             default ->
                 (first == '-' || (first >= '0' && first <= '9'))
                         && length <= EXACT_NUMBER_CHARS_MAX
                         && last >= '0'
                         && last <= '9'
-                        && JsonInput.isDocument(Memory.toArray(address, length));
+                        && BoundedJsonParser.isDocument(RawMemory.toArray(address, length));
         };
     }
 
     /** As {@link #bare}, or null if there is no text. */
-    public static void bareOrNull(ValueOutput out, @Nullable NativeText text) {
+    public static void bareOrNull(ResultEncoder out, @Nullable NativeByteString text) {
         if (text == null) {
-            out.nothing();
+            out.nullValue();
         } else {
             bare(out, text.address(), text.length());
         }

@@ -1,6 +1,6 @@
 package io.synap.server.websocket;
 
-import io.synap.server.node.BufferBudget;
+import io.synap.server.node.ConnectionBufferBudget;
 import java.util.concurrent.TimeUnit;
 
 /** The buffered bytes of one connection, and when it was last active. Confined to its event loop. */
@@ -98,6 +98,6 @@ final class ConnectionActivity {
         }
         return settings.stallMillis() > 0
                 && now - stalledSinceNanos
-                        > BufferBudget.stallMillis(settings.stallMillis(), isMemoryShort) * NANOS_PER_MILLI;
+                        > ConnectionBufferBudget.stallMillis(settings.stallMillis(), isMemoryShort) * NANOS_PER_MILLI;
     }
 }

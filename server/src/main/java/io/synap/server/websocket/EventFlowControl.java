@@ -1,8 +1,8 @@
 package io.synap.server.websocket;
 
 import io.netty.channel.WriteBufferWaterMark;
-import io.synap.server.call.LiveEvent;
-import io.synap.server.call.LiveOutlet;
+import io.synap.server.call.SubscriptionEvent;
+import io.synap.server.call.ConnectionEventSink;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +21,7 @@ final class EventFlowControl {
     static final WriteBufferWaterMark UNSENT = new WriteBufferWaterMark(SPARED_BYTES / 2, SPARED_BYTES - 1);
 
     private final WebSocketConnection connection;
-    private @Nullable ArrayDeque<LiveOutlet> waiting;
+    private @Nullable ArrayDeque<ConnectionEventSink> waiting;
     private int eventBytes = FIRST_EVENT_BYTES;
     private boolean hasSent;
 
@@ -30,16 +30,16 @@ final class EventFlowControl {
     }
 
     /** How many events may be sent now. */
-    int eventRoom() {
+    int eventCapacity() {
         long held = connection.output().bytes();
         // When the buffers are nearly full, only clients that read their events get more.
-        long max = connection.loop().budget().isTight()
+        long max = connection.loop().budget().isOverHalfFull()
                 ? SPARED_BYTES
                 : connection.loop().settings().outputBytesMax() / 2;
         return held >= max ? 0 : (int) Math.max(1, Math.min(EVENTS_MAX, (max - held) / eventBytes));
     }
 
-    void event(byte[] head, LiveEvent event) {
+    void event(byte[] head, SubscriptionEvent event) {
         if (connection.isClosing()) {
             return;
         }
@@ -60,8 +60,8 @@ final class EventFlowControl {
     }
 
     /** Resumes the sink once there is capacity. */
-    void starved(LiveOutlet outlet) {
-        ArrayDeque<LiveOutlet> queue = waiting;
+    void resumeWhenWritable(ConnectionEventSink outlet) {
+        ArrayDeque<ConnectionEventSink> queue = waiting;
         if (queue == null) {
             queue = new ArrayDeque<>();
             waiting = queue;
@@ -69,18 +69,18 @@ final class EventFlowControl {
         queue.add(outlet);
     }
 
-    /** As {@link #starved}, for a sink that has received credit. */
-    void later(LiveOutlet outlet) {
-        starved(outlet);
+    /** As {@link #resumeWhenWritable}, for a sink that has received credit. */
+    void resumeLater(ConnectionEventSink outlet) {
+        resumeWhenWritable(outlet);
         connection.touch();
     }
 
     void resumeStarved() {
-        ArrayDeque<LiveOutlet> queue = waiting;
+        ArrayDeque<ConnectionEventSink> queue = waiting;
         if (queue == null) {
             return;
         }
-        for (int left = queue.size(); left > 0 && eventRoom() > 0; left--) {
+        for (int left = queue.size(); left > 0 && eventCapacity() > 0; left--) {
             queue.remove().resume();
         }
         if (queue.isEmpty()) {
@@ -93,7 +93,7 @@ final class EventFlowControl {
      * sent everything at once, or other connections have released buffers.
      */
     void retry() {
-        if (waiting != null && eventRoom() > 0) {
+        if (waiting != null && eventCapacity() > 0) {
             connection.touch();
         }
     }

@@ -5,22 +5,22 @@ import io.netty.buffer.ByteBuf;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.SessionId;
-import io.synap.server.call.Durability;
-import io.synap.server.call.Envelope;
-import io.synap.server.call.LiveEvent;
-import io.synap.server.node.SessionRequest;
+import io.synap.server.call.DurabilityRequirement;
+import io.synap.server.call.CommandEnvelope;
+import io.synap.server.call.SubscriptionEvent;
+import io.synap.server.node.IdempotentRequest;
 import io.synap.server.tracing.Tracing;
-import io.synap.server.value.EncodedOutput;
-import io.synap.server.value.Fields;
-import io.synap.server.value.JsonInput;
-import io.synap.server.value.JsonOutput;
-import io.synap.server.value.LargeBody;
+import io.synap.server.value.BufferedResultEncoder;
+import io.synap.server.value.JsonObjectReader;
+import io.synap.server.value.BoundedJsonParser;
+import io.synap.server.value.JsonResultEncoder;
+import io.synap.server.value.LargeValueBody;
 import io.synap.server.value.LargeJsonWriter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** {@code synap.v1.json}: each command, reply or event is one text message in JSON. Thread-safe. */
-final class JsonCodec implements FrameCodec {
+final class JsonCodec implements SubprotocolCodec {
     static final String SUBPROTOCOL = "synap.v1.json";
     private static final byte[] BARE_HEAD = {'{'};
     private static final byte[] NO_TEXT = {};
@@ -38,15 +38,15 @@ final class JsonCodec implements FrameCodec {
      * @param all the whole object, for short commands, which have no payload
      */
     @SuppressWarnings("ArrayRecordComponent") // Requests are never compared.
-    record JsonRequest(@Nullable String id, String command, Fields all, byte[] message) implements Request {
+    record JsonRequest(@Nullable String id, String command, JsonObjectReader all, byte[] message) implements Request {
         @Override
         public byte[] alone(SessionId current) {
             return message;
         }
 
         @Override
-        public Fields payload() {
-            return Fields.tracked(all.find("payload"));
+        public JsonObjectReader payload() {
+            return JsonObjectReader.tracked(all.find("payload"));
         }
 
         @Override
@@ -56,13 +56,13 @@ final class JsonCodec implements FrameCodec {
         }
 
         @Override
-        public @Nullable SessionRequest session(SessionId current) {
-            return Envelope.session(all);
+        public @Nullable IdempotentRequest session(SessionId current) {
+            return CommandEnvelope.session(all);
         }
 
         @Override
-        public Durability durability() {
-            return Durability.of(all);
+        public DurabilityRequirement durability() {
+            return DurabilityRequirement.of(all);
         }
     }
 
@@ -77,58 +77,58 @@ final class JsonCodec implements FrameCodec {
     }
 
     @Override
-    public boolean joins() {
+    public boolean supportsBatching() {
         return false;
     }
 
     @Override
     public Message read(byte[] message) {
-        JsonNode envelope = JsonInput.read(message);
+        JsonNode envelope = BoundedJsonParser.read(message);
         if (!envelope.isObject()) {
             throw new SynapException(ErrorCode.MALFORMED, "a JSON object is expected");
         }
         JsonNode command = envelope.get("command");
         Request request = new JsonRequest(
-                Envelope.requestId(envelope.get("request_id")),
+                CommandEnvelope.requestId(envelope.get("request_id")),
                 command != null && command.isTextual() ? command.textValue() : "",
-                Fields.of(envelope),
+                JsonObjectReader.of(envelope),
                 keepsText ? message : NO_TEXT);
         return new Message(SessionId.NONE, List.of(request));
     }
 
     @Override
-    public JsonOutput newOutput(int initialBytes) {
-        return new JsonOutput(initialBytes);
+    public JsonResultEncoder newOutput(int initialBytes) {
+        return new JsonResultEncoder(initialBytes);
     }
 
     @Override
-    public void begin(EncodedOutput out, Request request) {
-        Envelope.begin(out, request.id());
+    public void begin(BufferedResultEncoder out, Request request) {
+        CommandEnvelope.begin(out, request.id());
     }
 
     @Override
-    public void end(EncodedOutput out, Fields payload) {
-        Envelope.end((JsonOutput) out, payload);
+    public void end(BufferedResultEncoder out, JsonObjectReader payload) {
+        CommandEnvelope.end((JsonResultEncoder) out, payload);
     }
 
     @Override
-    public void fail(EncodedOutput out, @Nullable Request request, ErrorCode code, String detail) {
-        Envelope.error(out, request == null ? null : request.id(), code, detail);
+    public void fail(BufferedResultEncoder out, @Nullable Request request, ErrorCode code, String detail) {
+        CommandEnvelope.error(out, request == null ? null : request.id(), code, detail);
     }
 
     @Override
-    public void copies(EncodedOutput out, int count) {
-        Envelope.copies((JsonOutput) out, count);
+    public void addReplicaAcks(BufferedResultEncoder out, int count) {
+        CommandEnvelope.addReplicaAcks((JsonResultEncoder) out, count);
     }
 
     @Override
-    public Parts large(Request request, Fields payload, LargeBody body) {
-        LargeBody enclosed = Envelope.enclose(body, request.id(), payload);
+    public Parts large(Request request, JsonObjectReader payload, LargeValueBody body) {
+        LargeValueBody enclosed = CommandEnvelope.enclose(body, request.id(), payload);
         LargeJsonWriter slices = new LargeJsonWriter(enclosed);
         return new Parts() {
             @Override
-            public boolean next(EncodedOutput out) {
-                return slices.next((JsonOutput) out);
+            public boolean next(BufferedResultEncoder out) {
+                return slices.next((JsonResultEncoder) out);
             }
 
             @Override
@@ -143,18 +143,18 @@ final class JsonCodec implements FrameCodec {
         if (subscription == null) {
             return BARE_HEAD;
         }
-        JsonOutput head = new JsonOutput(64);
+        JsonResultEncoder head = new JsonResultEncoder(64);
         head.beginObject().name("subscription").text(subscription).raw(new byte[] {','});
         return head.toArray();
     }
 
     @Override
-    public int eventBytes(byte[] head, LiveEvent event) {
+    public int eventBytes(byte[] head, SubscriptionEvent event) {
         return head.length + event.json().length + 1;
     }
 
     @Override
-    public void writeEvent(ByteBuf target, byte[] head, LiveEvent event) {
+    public void writeEvent(ByteBuf target, byte[] head, SubscriptionEvent event) {
         target.writeBytes(head).writeBytes(event.json()).writeByte('}');
     }
 }

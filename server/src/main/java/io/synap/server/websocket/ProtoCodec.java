@@ -3,16 +3,16 @@ package io.synap.server.websocket;
 import io.netty.buffer.ByteBuf;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.SessionId;
-import io.synap.server.call.Durability;
-import io.synap.server.call.LiveEvent;
-import io.synap.server.node.SessionRequest;
-import io.synap.server.value.EncodedOutput;
-import io.synap.server.value.Fields;
-import io.synap.server.value.LargeBody;
+import io.synap.server.call.DurabilityRequirement;
+import io.synap.server.call.SubscriptionEvent;
+import io.synap.server.node.IdempotentRequest;
+import io.synap.server.value.BufferedResultEncoder;
+import io.synap.server.value.JsonObjectReader;
+import io.synap.server.value.LargeValueBody;
 import io.synap.server.value.LargeProtoWriter;
 import io.synap.server.value.ProtoFrame;
-import io.synap.server.value.ProtoFrames;
-import io.synap.server.value.ProtoOutput;
+import io.synap.server.value.ProtoFrameCodec;
+import io.synap.server.value.ProtoResultEncoder;
 import io.synap.server.value.ProtoRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * {@code synap.v1.proto}: each message is a frame of {@code synap/v1/synap.proto}, with any number of commands, or of
  * replies and events. Thread-safe.
  */
-final class ProtoCodec implements FrameCodec {
+final class ProtoCodec implements SubprotocolCodec {
     static final String SUBPROTOCOL = "synap.v1.proto";
 
-    private final ProtoFrames frames = new ProtoFrames();
+    private final ProtoFrameCodec frames = new ProtoFrameCodec();
 
     /** A decoded command. */
     private record Command(ProtoRequest request, long answeredBelow) implements Request {
@@ -40,7 +40,7 @@ final class ProtoCodec implements FrameCodec {
         }
 
         @Override
-        public Fields payload() {
+        public JsonObjectReader payload() {
             return request.payload();
         }
 
@@ -50,23 +50,23 @@ final class ProtoCodec implements FrameCodec {
         }
 
         @Override
-        public @Nullable SessionRequest session(SessionId current) {
-            return request.number() == 0 ? null : new SessionRequest(current, request.number(), answeredBelow);
+        public @Nullable IdempotentRequest session(SessionId current) {
+            return request.number() == 0 ? null : new IdempotentRequest(current, request.number(), answeredBelow);
         }
 
         @Override
         public byte[] alone(SessionId current) {
-            return ProtoFrames.frameOf(request, current, answeredBelow);
+            return ProtoFrameCodec.frameOf(request, current, answeredBelow);
         }
 
         @Override
-        public Durability durability() {
+        public DurabilityRequirement durability() {
             if (request.durability() == null && request.replicas() == 0) {
-                return Durability.DEFAULT;
+                return DurabilityRequirement.DEFAULT;
             }
             long timeout = request.replicasTimeoutMillis();
-            return Durability.of(
-                    request.durability(), request.replicas(), timeout == 0 ? Durability.TIMEOUT_MILLIS : timeout);
+            return DurabilityRequirement.of(
+                    request.durability(), request.replicas(), timeout == 0 ? DurabilityRequirement.TIMEOUT_MILLIS : timeout);
         }
     }
 
@@ -81,7 +81,7 @@ final class ProtoCodec implements FrameCodec {
     }
 
     @Override
-    public boolean joins() {
+    public boolean supportsBatching() {
         return true;
     }
 
@@ -96,37 +96,37 @@ final class ProtoCodec implements FrameCodec {
     }
 
     @Override
-    public ProtoOutput newOutput(int initialBytes) {
-        return ProtoOutput.ofAnswers(initialBytes);
+    public ProtoResultEncoder newOutput(int initialBytes) {
+        return ProtoResultEncoder.ofAnswers(initialBytes);
     }
 
     @Override
-    public void begin(EncodedOutput out, Request request) {
-        var _ = ((ProtoOutput) out).begin(number(request));
+    public void begin(BufferedResultEncoder out, Request request) {
+        var _ = ((ProtoResultEncoder) out).begin(number(request));
     }
 
     @Override
-    public void end(EncodedOutput out, Fields payload) {
+    public void end(BufferedResultEncoder out, JsonObjectReader payload) {
         // Protobuf writes lengths first, so nothing follows a result.
     }
 
     @Override
-    public void fail(EncodedOutput out, @Nullable Request request, ErrorCode code, String detail) {
-        ((ProtoOutput) out).fail(request == null ? 0 : number(request), code, detail);
+    public void fail(BufferedResultEncoder out, @Nullable Request request, ErrorCode code, String detail) {
+        ((ProtoResultEncoder) out).fail(request == null ? 0 : number(request), code, detail);
     }
 
     @Override
-    public void copies(EncodedOutput out, int count) {
-        ((ProtoOutput) out).copies(count);
+    public void addReplicaAcks(BufferedResultEncoder out, int count) {
+        ((ProtoResultEncoder) out).addReplicaAcks(count);
     }
 
     @Override
-    public Parts large(Request request, Fields payload, LargeBody body) {
+    public Parts large(Request request, JsonObjectReader payload, LargeValueBody body) {
         LargeProtoWriter large = new LargeProtoWriter(number(request), body);
         return new Parts() {
             @Override
-            public boolean next(EncodedOutput out) {
-                return large.next((ProtoOutput) out);
+            public boolean next(BufferedResultEncoder out) {
+                return large.next((ProtoResultEncoder) out);
             }
 
             @Override
@@ -138,17 +138,17 @@ final class ProtoCodec implements FrameCodec {
 
     @Override
     public byte[] eventHead(@Nullable String subscription) {
-        return ProtoFrames.eventHead(subscription);
+        return ProtoFrameCodec.eventHead(subscription);
     }
 
     @Override
-    public int eventBytes(byte[] head, LiveEvent event) {
-        return ProtoFrames.eventBytes(head, event.proto());
+    public int eventBytes(byte[] head, SubscriptionEvent event) {
+        return ProtoFrameCodec.eventBytes(head, event.proto());
     }
 
     @Override
-    public void writeEvent(ByteBuf target, byte[] head, LiveEvent event) {
-        ProtoFrames.event(target, head, event.proto());
+    public void writeEvent(ByteBuf target, byte[] head, SubscriptionEvent event) {
+        ProtoFrameCodec.event(target, head, event.proto());
     }
 
     private static long number(Request request) {

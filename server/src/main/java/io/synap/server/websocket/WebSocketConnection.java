@@ -6,18 +6,18 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.call.Dialect;
-import io.synap.server.call.LiveEvent;
-import io.synap.server.call.LiveOutlet;
-import io.synap.server.call.LivePath;
+import io.synap.server.call.ApiDialect;
+import io.synap.server.call.SubscriptionEvent;
+import io.synap.server.call.ConnectionEventSink;
+import io.synap.server.call.SubscriptionRoute;
 import io.synap.server.call.LiveSubscription;
-import io.synap.server.call.LiveSubscriptions;
-import io.synap.server.command.Shape;
-import io.synap.server.hook.Backend;
-import io.synap.server.http.Exchange;
-import io.synap.server.http.GroupSockets;
-import io.synap.server.http.Upgrade;
-import io.synap.server.security.ConnectedClient;
+import io.synap.server.call.SubscriptionRegistry;
+import io.synap.server.command.FieldSchema;
+import io.synap.server.hook.HookClient;
+import io.synap.server.http.HttpServerExchange;
+import io.synap.server.http.ShardGroupConnector;
+import io.synap.server.http.ProtocolUpgrade;
+import io.synap.server.security.ConnectionAuthState;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,30 +27,30 @@ import org.slf4j.LoggerFactory;
  * One client's WebSocket: reads messages, executes their commands, and stops reading when too much is pending. Confined
  * to its event loop, except where noted. While it is idle it holds no buffer.
  */
-final class WebSocketConnection extends ChannelInboundHandlerAdapter implements FrameReader.Receiver {
+final class WebSocketConnection extends ChannelInboundHandlerAdapter implements WebSocketFrameReader.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketConnection.class);
 
     /** What another group can add to a message when it forwards it. */
     private static final int SESSION_BYTES_MAX = 32;
 
-    private final WebSockets loop;
-    private final FrameCodec codec;
-    private final FrameReader reader;
-    private final InputQueue input;
+    private final WebSocketEndpoint loop;
+    private final SubprotocolCodec codec;
+    private final WebSocketFrameReader reader;
+    private final WebSocketInputQueue input;
     private final @Nullable PerMessageDeflate deflation;
     private final boolean echo;
-    private final Upgrade upgrade;
-    private final ListedSocket listed;
-    private final LiveSubscriptions session = new LiveSubscriptions(new SocketSubscriptions(this));
+    private final ProtocolUpgrade upgrade;
+    private final WebSocketClientListEntry listed;
+    private final SubscriptionRegistry session = new SubscriptionRegistry(new WebSocketSubscriber(this));
     private final ChannelHandlerContext context;
     private final WebSocketOutput output;
     private final ClosingHandshake closing;
     private final ConnectionActivity activity;
-    private final ConnectionCommands commands;
+    private final WebSocketCommandPipeline commands;
     private final EventFlowControl events;
 
-    private @Nullable LiveOutlet pathOutlet;
-    private Dialect dialect = Dialect.REST;
+    private @Nullable ConnectionEventSink pathSink;
+    private ApiDialect dialect = ApiDialect.REST;
 
     private long bytesAfterTurn;
     private boolean hasLargeReply;
@@ -59,32 +59,32 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     private boolean disconnected;
 
     WebSocketConnection(
-            WebSockets loop, FrameCodec codec, @Nullable PerMessageDeflate deflation, Exchange exchange, boolean echo) {
+            WebSocketEndpoint loop, SubprotocolCodec codec, @Nullable PerMessageDeflate deflation, HttpServerExchange exchange, boolean echo) {
         this.loop = loop;
         this.codec = codec;
         this.deflation = deflation;
         this.echo = echo;
-        boolean forGroup = GroupSockets.isLink(exchange);
+        boolean forGroup = ShardGroupConnector.isLink(exchange);
         this.reader =
-                new FrameReader(loop.settings().messageBytesMax() + (forGroup ? SESSION_BYTES_MAX : 0), deflation);
-        this.input = new InputQueue(this, reader);
+                new WebSocketFrameReader(loop.settings().messageBytesMax() + (forGroup ? SESSION_BYTES_MAX : 0), deflation);
+        this.input = new WebSocketInputQueue(this, reader);
         this.upgrade = exchange.upgrade();
-        this.listed = new ListedSocket(this, upgrade);
-        this.context = Upgrade.prepare(exchange, this);
+        this.listed = new WebSocketClientListEntry(this, upgrade);
+        this.context = ProtocolUpgrade.prepare(exchange, this);
         this.output = new WebSocketOutput(loop, context, codec, deflation, forGroup, this::touch);
         this.closing = new ClosingHandshake(context, output);
-        this.commands = new ConnectionCommands(this, forGroup);
+        this.commands = new WebSocketCommandPipeline(this, forGroup);
         this.events = new EventFlowControl(this);
         this.activity = new ConnectionActivity(loop.settings(), System.nanoTime());
     }
 
     /** Answers the handshake, and opens the path's subscription if it has one. */
-    void open(byte[] response, @Nullable LivePath path, Shape query, Exchange exchange) {
-        Backend backend = loop.commands().backend();
-        if (backend != null) {
-            upgrade.visit(backend, exchange);
+    void open(byte[] response, @Nullable SubscriptionRoute path, FieldSchema query, HttpServerExchange exchange) {
+        HookClient hookClient = loop.commands().hookClient();
+        if (hookClient != null) {
+            upgrade.hookSession(hookClient, exchange);
         }
-        SocketCall call = path == null ? ConnectCall.ifDue(this) : new PathCall(this, path, query, exchange);
+        WebSocketCall call = path == null ? ConnectHookCall.ifDue(this) : new PathSubscribeCall(this, path, query, exchange);
         // Commands wait for this call.
         if (call != null) {
             commands.subscriptionOpening();
@@ -97,15 +97,15 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         touch();
     }
 
-    WebSockets loop() {
+    WebSocketEndpoint loop() {
         return loop;
     }
 
-    Upgrade upgrade() {
+    ProtocolUpgrade upgrade() {
         return upgrade;
     }
 
-    FrameCodec codec() {
+    SubprotocolCodec codec() {
         return codec;
     }
 
@@ -113,7 +113,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         return output;
     }
 
-    ConnectionCommands commands() {
+    WebSocketCommandPipeline commands() {
         return commands;
     }
 
@@ -121,7 +121,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         return events;
     }
 
-    LiveSubscriptions session() {
+    SubscriptionRegistry session() {
         return session;
     }
 
@@ -142,14 +142,14 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         return disconnected || closing.isClientClosed();
     }
 
-    Dialect dialect() {
+    ApiDialect dialect() {
         return dialect;
     }
 
     /** The subscription of the connection's path; null on {@code /ws}. */
     @Nullable
     LiveSubscription pathSubscription() {
-        LiveOutlet own = pathOutlet;
+        ConnectionEventSink own = pathSink;
         return own == null ? null : own.subscription();
     }
 
@@ -197,7 +197,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     @Override
     public void ping(byte[] payload) {
         if (!closing.isStarted()) {
-            output.control(FrameHeader.PONG, payload);
+            output.control(WebSocketFrameHeader.PONG, payload);
         }
     }
 
@@ -225,26 +225,26 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
     /** Whether further commands must wait. */
     boolean isBlocked() {
-        long unreadMax = loop.budget().isShort()
+        long unreadMax = loop.budget().isNearlyFull()
                 ? ConnectionActivity.SPARED_BYTES / 2
                 : loop.settings().outputBytesMax() / 2;
         return !closing.isStarted() && (commands.isBlocked() || output.bytes() > unreadMax);
     }
 
     /** The path's subscription is open. */
-    void opened(PathCall call, LiveOutlet outlet, LiveEvent connected, long position) {
+    void opened(PathSubscribeCall call, ConnectionEventSink outlet, SubscriptionEvent connected, long position) {
         commands.opened(call);
         if (isClosing()) {
             outlet.close();
             return;
         }
-        pathOutlet = outlet;
+        pathSink = outlet;
         output.event(codec.eventHead(null), connected);
         flush(position);
     }
 
     /** The path's subscription could not be opened, or the connect hook has not allowed the client. */
-    void refuse(SocketCall call, ErrorCode code, String reason) {
+    void refuse(WebSocketCall call, ErrorCode code, String reason) {
         commands.opened(call);
         close(CloseCode.of(code), reason);
     }
@@ -276,7 +276,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         inTurn = true;
         loop.commands().runner().beginBatch();
         try {
-            commands.passOn();
+            commands.forward();
             if (commands.executeWaiting()) {
                 input.read();
             }
@@ -312,7 +312,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     }
 
     /** Counts a large reply at once, because other commands run before the end of the turn. */
-    void repliedMuch() {
+    void accountLargeReply() {
         hasLargeReply = true;
         account();
     }
@@ -362,12 +362,12 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         if (unsent > 0) {
             activity.restartIdle(now);
         } else if (activity.isPingDue(now)) {
-            output.control(FrameHeader.PING, new byte[0]);
+            output.control(WebSocketFrameHeader.PING, new byte[0]);
             output.flush();
         }
         events.retry();
         commands.resumeLinks();
-        if (activity.isStalled(now, unsent, output.sentBytes(), loop.budget().isShort())) {
+        if (activity.isStalled(now, unsent, output.sentBytes(), loop.budget().isNearlyFull())) {
             slow("the client read nothing for too long (websocket.stall_seconds)");
         } else if (activity.isIdle(now)) {
             close(CloseCode.IDLE, "the client sent nothing for too long (websocket.idle_timeout_seconds)");
@@ -379,7 +379,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
      * allowed by other permissions.
      */
     private boolean isStillAllowed(long now) {
-        ConnectedClient client = upgrade.client();
+        ConnectionAuthState client = upgrade.client();
         boolean changed = client.hasChanged();
         if (!client.identity().isValid() && (changed || activity.isLoginOverdue(now))) {
             close(CloseCode.UNAUTHENTICATED, "the client is not authenticated");
@@ -394,7 +394,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     /** Closes the connection because the server stops. A former leader cannot send what waits for a majority. */
     void stop() {
         close(CloseCode.GOING_AWAY, "the server stops");
-        if (loop.isDeposed() && output.awaitsLog()) {
+        if (loop.hasSteppedDown() && output.awaitsLog()) {
             closing.abort();
         }
     }
@@ -428,8 +428,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     /** Cancels everything that is done for the client. */
     private void cancelAll() {
         session.close();
-        LiveOutlet own = pathOutlet;
-        pathOutlet = null;
+        ConnectionEventSink own = pathSink;
+        pathSink = null;
         if (own != null) {
             own.close();
         }
@@ -475,6 +475,6 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     }
 
     int subscriptions() {
-        return session.size() + (pathOutlet == null ? 0 : 1);
+        return session.size() + (pathSink == null ? 0 : 1);
     }
 }

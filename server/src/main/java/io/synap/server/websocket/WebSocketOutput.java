@@ -4,9 +4,9 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
-import io.synap.server.call.LiveEvent;
-import io.synap.server.socket.TimeSlices;
-import io.synap.server.value.EncodedOutput;
+import io.synap.server.call.SubscriptionEvent;
+import io.synap.server.socket.EventLoopTimeSlices;
+import io.synap.server.value.BufferedResultEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Iterator;
@@ -31,16 +31,16 @@ final class WebSocketOutput {
     /** One or more complete frames, or a large reply. */
     private static final class Part {
         final @Nullable ByteBuf frames;
-        final FrameCodec.@Nullable Parts large;
+        final SubprotocolCodec.@Nullable Parts large;
 
         @Nullable
-        Fragments passed;
+        ForwardedReplyFragments passed;
 
         long position = OPEN;
         boolean started;
         boolean closes;
 
-        Part(@Nullable ByteBuf frames, FrameCodec.@Nullable Parts large) {
+        Part(@Nullable ByteBuf frames, SubprotocolCodec.@Nullable Parts large) {
             this.frames = frames;
             this.large = large;
         }
@@ -59,9 +59,9 @@ final class WebSocketOutput {
         }
     }
 
-    private final WebSockets loop;
+    private final WebSocketEndpoint loop;
     private final ChannelHandlerContext context;
-    private final FrameCodec codec;
+    private final SubprotocolCodec codec;
     private final @Nullable PerMessageDeflate deflation;
     private final Runnable drain;
     private final boolean joins;
@@ -77,17 +77,17 @@ final class WebSocketOutput {
     private boolean staged;
 
     /**
-     * @param forGroup whether it goes to a {@link GroupLink}, where each reply or event is a binary message
+     * @param forGroup whether it goes to a {@link ForwardingLinkClient}, where each reply or event is a binary message
      * @param drain continues to send in a later turn
      */
     WebSocketOutput(
-            WebSockets loop,
+            WebSocketEndpoint loop,
             ChannelHandlerContext context,
-            FrameCodec codec,
+            SubprotocolCodec codec,
             @Nullable PerMessageDeflate deflation,
             boolean forGroup,
             Runnable drain) {
-        this.joins = codec.joins() && !forGroup;
+        this.joins = codec.supportsBatching() && !forGroup;
         this.binary = codec.isBinary() || forGroup;
         this.loop = loop;
         this.context = context;
@@ -115,14 +115,14 @@ final class WebSocketOutput {
         return written - unsentBytes() + (unsent == null ? 0 : unsent.currentProgress());
     }
 
-    void answer(EncodedOutput content) {
+    void answer(BufferedResultEncoder content) {
         ByteBuf target = begin(joins ? content.size() : content.copiedBytes(), opcode());
         content.copyTo(target);
         end(target, opcode());
     }
 
     /** Writes an event. Returns its length. */
-    int event(byte[] head, LiveEvent event) {
+    int event(byte[] head, SubscriptionEvent event) {
         int length = codec.eventBytes(head, event);
         ByteBuf target = begin(length, opcode());
         codec.writeEvent(target, head, event);
@@ -131,12 +131,12 @@ final class WebSocketOutput {
     }
 
     /** Sends a reply or an event that another group has encoded. */
-    void passed(byte[] content) {
+    void forwarded(byte[] content) {
         echo(binary, content);
     }
 
     /** Sends a large reply of another group. Later output waits until it is complete. */
-    void passed(Fragments large) {
+    void forwarded(ForwardedReplyFragments large) {
         seal();
         Part part = new Part(null, null);
         part.passed = large;
@@ -146,14 +146,14 @@ final class WebSocketOutput {
 
     /** Sends a message unchanged. */
     void echo(boolean isBinary, byte[] content) {
-        int opcode = isBinary ? FrameHeader.BINARY : FrameHeader.TEXT;
+        int opcode = isBinary ? WebSocketFrameHeader.BINARY : WebSocketFrameHeader.TEXT;
         ByteBuf target = begin(content.length, opcode);
         target.writeBytes(content);
         end(target, opcode);
     }
 
     private int opcode() {
-        return binary ? FrameHeader.BINARY : FrameHeader.TEXT;
+        return binary ? WebSocketFrameHeader.BINARY : WebSocketFrameHeader.TEXT;
     }
 
     /** The buffer for the content of a message of this length. */
@@ -164,7 +164,7 @@ final class WebSocketOutput {
         }
         ByteBuf target = gather(length);
         if (!joins) {
-            FrameHeader.write(target, FrameHeader.FIN | opcode, length);
+            WebSocketFrameHeader.write(target, WebSocketFrameHeader.FIN | opcode, length);
         }
         return target;
     }
@@ -176,7 +176,7 @@ final class WebSocketOutput {
         if (staged) {
             ByteBuf compressed = compress(written);
             ByteBuf target = gather(compressed.readableBytes());
-            FrameHeader.write(target, FrameHeader.FIN | FrameHeader.RSV1 | opcode, compressed.readableBytes());
+            WebSocketFrameHeader.write(target, WebSocketFrameHeader.FIN | WebSocketFrameHeader.RSV1 | opcode, compressed.readableBytes());
             target.writeBytes(compressed);
             compressed.release();
         }
@@ -204,9 +204,9 @@ final class WebSocketOutput {
     private ByteBuf gather(int more) {
         ByteBuf open = gathered;
         if (open == null) {
-            open = context.alloc().directBuffer(Math.max(FIRST_BYTES, more + FrameHeader.BYTES_MAX));
+            open = context.alloc().directBuffer(Math.max(FIRST_BYTES, more + WebSocketFrameHeader.BYTES_MAX));
             if (joins) {
-                open.setIndex(FrameHeader.BYTES_MAX, FrameHeader.BYTES_MAX);
+                open.setIndex(WebSocketFrameHeader.BYTES_MAX, WebSocketFrameHeader.BYTES_MAX);
             }
             gathered = open;
         }
@@ -221,17 +221,17 @@ final class WebSocketOutput {
         }
         int length = open.readableBytes();
         loop.metrics().sent(1, length);
-        int first = FrameHeader.FIN | opcode();
+        int first = WebSocketFrameHeader.FIN | opcode();
         ByteBuf frame = open;
         if (isCompressed(length)) {
             ByteBuf staged = loop.staging();
             staged.writeBytes(open);
             open.release();
             ByteBuf compressed = compress(staged);
-            frame = context.alloc().directBuffer(FrameHeader.BYTES_MAX + compressed.readableBytes());
-            frame.setIndex(FrameHeader.BYTES_MAX, FrameHeader.BYTES_MAX).writeBytes(compressed);
+            frame = context.alloc().directBuffer(WebSocketFrameHeader.BYTES_MAX + compressed.readableBytes());
+            frame.setIndex(WebSocketFrameHeader.BYTES_MAX, WebSocketFrameHeader.BYTES_MAX).writeBytes(compressed);
             compressed.release();
-            first |= FrameHeader.RSV1;
+            first |= WebSocketFrameHeader.RSV1;
         }
         return headed(frame, first);
     }
@@ -240,14 +240,14 @@ final class WebSocketOutput {
     private static ByteBuf headed(ByteBuf frame, int first) {
         int length = frame.readableBytes();
         int end = frame.writerIndex();
-        int start = FrameHeader.BYTES_MAX - FrameHeader.bytes(length);
+        int start = WebSocketFrameHeader.BYTES_MAX - WebSocketFrameHeader.bytes(length);
         frame.setIndex(0, start);
-        FrameHeader.write(frame, first, length);
+        WebSocketFrameHeader.write(frame, first, length);
         return frame.setIndex(start, end);
     }
 
     /** Sends a large reply in parts, as fast as the socket accepts them. Each part is a fragment of one message. */
-    void large(FrameCodec.Parts large) {
+    void large(SubprotocolCodec.Parts large) {
         seal();
         add(new Part(null, large));
         loop.metrics().sent(1, 0);
@@ -263,13 +263,13 @@ final class WebSocketOutput {
 
     private ByteBuf closeFrame(int code, String reason) {
         byte[] text = reason.getBytes(StandardCharsets.UTF_8);
-        int length = Math.min(text.length, FrameHeader.CONTROL_BYTES_MAX - 2);
+        int length = Math.min(text.length, WebSocketFrameHeader.CONTROL_BYTES_MAX - 2);
         while (length < text.length && length > 0 && (text[length] & 0xc0) == 0x80) {
             length--;
         }
         boolean coded = code != CloseCode.NO_STATUS;
-        ByteBuf frame = context.alloc().directBuffer(FrameHeader.CONTROL_BYTES_MAX + 2);
-        FrameHeader.write(frame, FrameHeader.FIN | FrameHeader.CLOSE, coded ? length + 2 : 0);
+        ByteBuf frame = context.alloc().directBuffer(WebSocketFrameHeader.CONTROL_BYTES_MAX + 2);
+        WebSocketFrameHeader.write(frame, WebSocketFrameHeader.FIN | WebSocketFrameHeader.CLOSE, coded ? length + 2 : 0);
         if (coded) {
             frame.writeShort(code).writeBytes(text, 0, length);
         }
@@ -279,7 +279,7 @@ final class WebSocketOutput {
     /** Sends a ping or a pong before all waiting output, because it does not depend on the log. */
     void control(int opcode, byte[] payload) {
         ByteBuf frame = context.alloc().directBuffer(payload.length + 2);
-        FrameHeader.write(frame, FrameHeader.FIN | opcode, payload.length);
+        WebSocketFrameHeader.write(frame, WebSocketFrameHeader.FIN | opcode, payload.length);
         write(frame.writeBytes(payload));
     }
 
@@ -348,7 +348,7 @@ final class WebSocketOutput {
         ArrayDeque<Part> queue = parts;
         Part head = queue == null ? null : queue.peek();
         while (queue != null && head != null && head.position <= loop.synced()) {
-            FrameCodec.Parts large = head.large;
+            SubprotocolCodec.Parts large = head.large;
             if (large != null) {
                 if (!sendLarge(head, large)) {
                     return;
@@ -357,7 +357,7 @@ final class WebSocketOutput {
             } else if (head.passed != null && head.passed.isCut() && queue.getLast().closes) {
                 head = skipToClose(queue);
                 continue;
-            } else if (head.passed != null && !sendPassed(head.passed)) {
+            } else if (head.passed != null && !sendForwarded(head.passed)) {
                 return;
             } else if (head.frames != null) {
                 heldBytes -= head.bytes();
@@ -382,7 +382,7 @@ final class WebSocketOutput {
     }
 
     /** Writes the fragments that have arrived, as far as the socket accepts them. Returns true after the last one. */
-    private boolean sendPassed(Fragments large) {
+    private boolean sendForwarded(ForwardedReplyFragments large) {
         while (large.hasFrames() && context.channel().isWritable()) {
             ByteBuf frame = large.next();
             loop.metrics().sent(0, frame.readableBytes());
@@ -392,27 +392,27 @@ final class WebSocketOutput {
     }
 
     /** Writes as much of a large reply as the socket accepts. Returns true when it is complete. */
-    private boolean sendLarge(Part part, FrameCodec.Parts large) {
+    private boolean sendLarge(Part part, SubprotocolCodec.Parts large) {
         for (int i = 0; i < PARTS_PER_TURN; i++) {
             if (!context.channel().isWritable()) {
                 return false;
             }
-            EncodedOutput out = loop.largeOutput(codec);
+            BufferedResultEncoder out = loop.largeOutput(codec);
             boolean last = large.next(out);
             if (out.size() == 0 && !last) {
                 break;
             }
-            ByteBuf frame = context.alloc().directBuffer(out.size() + 2 * FrameHeader.BYTES_MAX);
-            frame.setIndex(FrameHeader.BYTES_MAX, FrameHeader.BYTES_MAX);
+            ByteBuf frame = context.alloc().directBuffer(out.size() + 2 * WebSocketFrameHeader.BYTES_MAX);
+            frame.setIndex(WebSocketFrameHeader.BYTES_MAX, WebSocketFrameHeader.BYTES_MAX);
             out.copyTo(frame);
             loop.metrics().sent(0, frame.readableBytes());
-            write(headed(frame, (part.started ? 0 : opcode()) | (last ? FrameHeader.FIN : 0)));
+            write(headed(frame, (part.started ? 0 : opcode()) | (last ? WebSocketFrameHeader.FIN : 0)));
             part.started = true;
             if (last) {
                 return true;
             }
         }
-        TimeSlices.next(context.executor(), drain);
+        EventLoopTimeSlices.next(context.executor(), drain);
         return false;
     }
 

@@ -1,4 +1,4 @@
--- Builds what scripts can see. It runs once in each state of Lua, and receives the functions of Sandbox.java and cjson.null.
+-- Builds what scripts can see. It runs once in each state of Lua, and receives the functions of LuaSandbox.java and cjson.null.
 -- Scripts share the state, so they get every table through an empty proxy that refuses changes.
 local builtins, null = ...
 

@@ -1,6 +1,6 @@
 package io.synap.server.account;
 
-import io.synap.server.node.Node;
+import io.synap.server.node.DataNode;
 import io.synap.server.security.AuditLog;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -10,11 +10,11 @@ import java.util.Optional;
 public final class TestAccounts {
     private TestAccounts() {}
 
-    public static Accounts of(Node node) {
+    public static AccountAuthenticator of(DataNode node) {
         SecureRandom random = new SecureRandom();
-        return new Accounts(
-                new NodeAccounts(node),
-                new Tokens(SecretFile.random(random), 60, 60, Clock.systemUTC()),
+        return new AccountAuthenticator(
+                new RecordAccountStore(node),
+                new JwtCodec(SecretFile.random(random), 60, 60, Clock.systemUTC()),
                 Optional.empty(),
                 true,
                 AuditLog.NONE,

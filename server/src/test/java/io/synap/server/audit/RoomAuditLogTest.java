@@ -6,20 +6,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.synap.engine.Engine;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
-import io.synap.engine.stream.FieldCursor;
-import io.synap.engine.stream.Room;
+import io.synap.engine.stream.EventFieldCursor;
+import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EventFields;
 import io.synap.server.node.MemoryBudget;
-import io.synap.server.node.Node;
-import io.synap.server.node.Role;
-import io.synap.server.stream.StreamCommands;
-import io.synap.server.value.NativeText;
+import io.synap.server.node.DataNode;
+import io.synap.server.node.ReplicationRole;
+import io.synap.server.stream.StreamService;
+import io.synap.server.value.NativeByteString;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -36,15 +36,15 @@ import org.slf4j.LoggerFactory;
 final class RoomAuditLogTest {
     private static final long HOUR_MILLIS = 3_600_000;
 
-    private final Engine engine = new Engine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
-    private final Node node = new Node(
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
+    private final DataNode node = new DataNode(
             engine,
             null,
             false,
             new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             Clock.systemUTC(),
             new SplittableRandom(1));
-    private final NativeText room = new NativeText();
+    private final NativeByteString room = new NativeByteString();
 
     @AfterEach
     void close() {
@@ -74,7 +74,7 @@ final class RoomAuditLogTest {
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
         logger.addAppender(lines);
-        node.become(Role.REPLICA);
+        node.become(ReplicationRole.REPLICA);
         try (RoomAuditLog log = new RoomAuditLog(node, "audit", 100, HOUR_MILLIS)) {
             log.record("login.failed", "ann", "10.0.0.1", Map.of("reason", "unknown"));
             log.record("login.failed", "ann", "10.0.0.1", Map.of("reason", "unknown"));
@@ -98,25 +98,25 @@ final class RoomAuditLogTest {
             }
         }
         assertThat(events()).hasSize(3).last().asString().startsWith("login.failed user9");
-        StreamCommands client = new StreamCommands(node.newAccess(), 1000);
+        StreamService client = new StreamService(node.newAccess(), 1000);
         assertThatThrownBy(() -> client.delete(room.set("audit".getBytes(StandardCharsets.UTF_8))))
                 .isInstanceOf(SynapException.class)
                 .hasMessageContaining("only the server");
         assertThatThrownBy(() -> client.beginAppend(room, true)).isInstanceOf(SynapException.class);
     }
 
-    private static String text(FieldCursor event, int field) {
+    private static String text(EventFieldCursor event, int field) {
         assertThat(event.seek(field)).isTrue();
-        return new String(Memory.toArray(event.valueAddress(), event.valueLength()), StandardCharsets.UTF_8);
+        return new String(RawMemory.toArray(event.valueAddress(), event.valueLength()), StandardCharsets.UTF_8);
     }
 
     /** Name, user and data of each event. */
     private List<String> events() {
         List<String> events = new ArrayList<>();
-        StreamCommands streams = new StreamCommands(node.newAccess(), 1000);
+        StreamService streams = new StreamService(node.newAccess(), 1000);
         try {
-            Room found = Objects.requireNonNull(streams.open(room.set("audit".getBytes(StandardCharsets.UTF_8))));
-            FieldCursor cursor = new FieldCursor();
+            StreamRoom found = Objects.requireNonNull(streams.open(room.set("audit".getBytes(StandardCharsets.UTF_8))));
+            EventFieldCursor cursor = new EventFieldCursor();
             for (long offset = found.firstOffset(); offset < found.nextOffset(); offset++) {
                 long event = found.event(offset);
                 events.add(Stream.of(EventFields.EVENT, EventFields.USER_ID, EventFields.DATA)

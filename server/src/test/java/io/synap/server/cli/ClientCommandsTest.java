@@ -3,7 +3,7 @@ package io.synap.server.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.lifecycle.ProgramServer;
+import io.synap.server.lifecycle.InProcessServerFixture;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -25,13 +25,13 @@ final class ClientCommandsTest {
     @TempDir
     private static Path folder;
 
-    private static ProgramServer server;
-    private static TypedCommands synap;
+    private static InProcessServerFixture server;
+    private static CommandLineDriver synap;
 
     @BeforeAll
     static void start() throws IOException {
-        server = new ProgramServer(folder.resolve("data"));
-        synap = new TypedCommands(server.httpPort(), server.respPort());
+        server = new InProcessServerFixture(folder.resolve("data"));
+        synap = new CommandLineDriver(server.httpPort(), server.respPort());
     }
 
     @AfterAll

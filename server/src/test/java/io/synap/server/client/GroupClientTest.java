@@ -24,8 +24,8 @@ import io.synap.client.work.PermanentFailureException;
 import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.Attempts;
-import io.synap.server.lifecycle.ProgramServer;
+import io.synap.server.TimingRetries;
+import io.synap.server.lifecycle.InProcessServerFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,13 +57,13 @@ final class GroupClientTest {
     @TempDir
     private static Path folder;
 
-    private static ProgramServer server;
+    private static InProcessServerFixture server;
     private static SynapClient client;
     private static BlockingRooms<String> rooms;
 
     @BeforeAll
     static void start() throws IOException {
-        server = new ProgramServer(folder.resolve("data"));
+        server = new InProcessServerFixture(folder.resolve("data"));
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
         rooms = client.rooms().blocking();
     }
@@ -192,7 +192,7 @@ final class GroupClientTest {
 
     @Test
     void aLeaseIsExtendedWhileItsHandlerRunsAndClosingWaitsForIt() throws InterruptedException {
-        Attempts.untilOnePasses(attempt -> assertLeaseIsKept("slow" + attempt));
+        TimingRetries.untilOnePasses(attempt -> assertLeaseIsKept("slow" + attempt));
     }
 
     private static void assertLeaseIsKept(String room) throws InterruptedException {

@@ -18,7 +18,7 @@ import io.synap.client.kv.SetOptions;
 import io.synap.client.kv.SetResult;
 import io.synap.client.kv.Versioned;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.lifecycle.ProgramServer;
+import io.synap.server.lifecycle.InProcessServerFixture;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -46,14 +46,14 @@ final class KvClientTest {
     @TempDir
     private static Path folder;
 
-    private static ProgramServer server;
+    private static InProcessServerFixture server;
     private static SynapClient client;
 
     private BlockingKv<String> kv;
 
     @BeforeAll
     static void start() throws IOException {
-        server = new ProgramServer(folder.resolve("data"));
+        server = new InProcessServerFixture(folder.resolve("data"));
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
     }
 
@@ -267,7 +267,7 @@ final class KvClientTest {
     }
 
     @Test
-    void figuresAreTold() {
+    void statisticsAreReported() {
         kv.set("a", "1", Duration.ofHours(1));
         KvStats before = kv.stats();
         assertThat(before.keys()).isEqualTo(1);

@@ -8,7 +8,7 @@ import io.synap.client.kv.BlockingKv;
 import io.synap.client.kv.KeyEvent;
 import io.synap.client.kv.KeyWatch;
 import io.synap.client.kv.ScanQuery;
-import io.synap.server.lifecycle.ProgramServer;
+import io.synap.server.lifecycle.InProcessServerFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,14 +31,14 @@ final class KvWatchClientTest {
     @TempDir
     private static Path folder;
 
-    private static ProgramServer server;
+    private static InProcessServerFixture server;
     private static SynapClient client;
 
     private BlockingKv<String> kv;
 
     @BeforeAll
     static void start() throws IOException {
-        server = new ProgramServer(folder.resolve("data"));
+        server = new InProcessServerFixture(folder.resolve("data"));
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
     }
 

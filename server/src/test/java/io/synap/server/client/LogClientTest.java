@@ -20,7 +20,7 @@ import io.synap.client.logs.Solution;
 import io.synap.client.logs.TailItem;
 import io.synap.client.logs.Ticket;
 import io.synap.server.Eventually;
-import io.synap.server.logs.LogServer;
+import io.synap.server.logs.LogServerFixture;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,7 +43,7 @@ final class LogClientTest {
         {"level":"error","message":"payment 17 was declined by the bank","trace_id":"4bf92f35","region":"süd"}\
         """;
 
-    private static final LogServer server = LogServer.shared();
+    private static final LogServerFixture server = LogServerFixture.shared();
     private static final SynapClient remote = SynapClient.connect("127.0.0.1:" + server.port());
 
     @AfterAll
@@ -64,7 +64,7 @@ final class LogClientTest {
     @ValueSource(booleans = {false, true})
     void linesBecomeRecordsAndPatterns(boolean embedded) {
         BlockingLogs logs = logs(embedded);
-        String project = LogServer.newId();
+        String project = LogServerFixture.newId();
         LogProject created = logs.createProject(project);
         assertThat(logs.project(project)).isEqualTo(created);
         assertThat(logs.projects(ALL.where("id", project))).containsExactly(created);
@@ -134,7 +134,7 @@ final class LogClientTest {
 
     @Test
     void theWaitForAnAnalysisEnds() {
-        try (LogServer idle = LogServer.start("logs.worker_threads=0")) {
+        try (LogServerFixture idle = LogServerFixture.start("logs.worker_threads=0")) {
             BlockingLogs logs = idle.client().logs().blocking();
             String project = idle.newProject();
             logs.send(project, "bank", List.of(FAILURE));

@@ -10,7 +10,7 @@ import io.synap.client.error.UnavailableException;
 import io.synap.client.kv.BlockingKv;
 import io.synap.client.kv.Kv;
 import io.synap.server.Eventually;
-import io.synap.server.lifecycle.ProgramServer;
+import io.synap.server.lifecycle.InProcessServerFixture;
 import io.synap.server.process.FaultProxy;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
@@ -40,14 +40,14 @@ final class NetworkFaultsTest {
     @TempDir
     private static Path folder;
 
-    private static ProgramServer server;
+    private static InProcessServerFixture server;
 
     private FaultProxy network;
     private SynapClient client;
 
     @BeforeAll
     static void startServer() throws IOException {
-        server = new ProgramServer(folder.resolve("data"), "persistence.enabled=false");
+        server = new InProcessServerFixture(folder.resolve("data"), "persistence.enabled=false");
     }
 
     @AfterAll

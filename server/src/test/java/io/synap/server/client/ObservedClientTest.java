@@ -7,7 +7,7 @@ import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.metrics.MicrometerObserver;
 import io.synap.server.Eventually;
-import io.synap.server.lifecycle.ProgramServer;
+import io.synap.server.lifecycle.InProcessServerFixture;
 import io.synap.server.process.FaultProxy;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ final class ObservedClientTest {
 
     @Test
     void metersTellOfCallsAndConnections() throws IOException {
-        try (ProgramServer server = new ProgramServer(folder.resolve("data"));
+        try (InProcessServerFixture server = new InProcessServerFixture(folder.resolve("data"));
                 FaultProxy network = new FaultProxy(server.httpPort());
                 SynapClient client = SynapClient.connect(
                         new ClientOptions().endpoint(network.endpoint()).observer(new MicrometerObserver(registry)))) {

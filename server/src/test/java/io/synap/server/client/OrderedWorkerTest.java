@@ -57,7 +57,7 @@ final class OrderedWorkerTest {
         }
     };
 
-    private final LiveServer server = new LiveServer();
+    private final ClientServerFixture server = new ClientServerFixture();
     private final SynapClient client = server.client();
     private final SynapClient other = server.client();
 

@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class QueueClientTest {
-    private final LiveServer server = new LiveServer();
+    private final ClientServerFixture server = new ClientServerFixture();
     private final SynapClient client = server.client();
     private final BlockingQueues<String> queues = client.queues().blocking();
 

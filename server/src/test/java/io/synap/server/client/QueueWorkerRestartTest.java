@@ -42,8 +42,8 @@ final class QueueWorkerRestartTest {
     @Test
     void aWorkerGoesOnBehindARestartAndHandlesNothingTwice() throws IOException {
         ServerProcess server = start();
-        try (CuttingRelay relay = new CuttingRelay(server.httpPort());
-                SynapClient client = LiveServer.clientOf(relay.port())) {
+        try (DisconnectingProxy relay = new DisconnectingProxy(server.httpPort());
+                SynapClient client = ClientServerFixture.clientOf(relay.port())) {
             BlockingQueues<String> queues = client.queues().blocking();
             queues.create("jobs");
             try (Worker _ = client.queues()

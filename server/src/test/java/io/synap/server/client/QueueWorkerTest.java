@@ -21,7 +21,7 @@ import io.synap.client.work.PermanentFailureException;
 import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.server.Attempts;
+import io.synap.server.TimingRetries;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ final class QueueWorkerTest {
     private static final QueueSettings IMPATIENT =
             QueueSettings.none().maxDeliveries(3).backoff(Duration.ofMillis(1), Duration.ofMillis(1));
 
-    private final LiveServer server = new LiveServer();
+    private final ClientServerFixture server = new ClientServerFixture();
     private final SynapClient client = server.client();
     private final BlockingQueues<String> queues = client.queues().blocking();
 
@@ -174,7 +174,7 @@ final class QueueWorkerTest {
 
     @Test
     void leasesAreExtendedWhileHandlersAreSlow() {
-        Attempts.untilOnePasses(attempt -> assertLeasesAreKept("slow" + attempt));
+        TimingRetries.untilOnePasses(attempt -> assertLeasesAreKept("slow" + attempt));
     }
 
     private void assertLeasesAreKept(String queue) {
@@ -396,8 +396,8 @@ final class QueueWorkerTest {
         Queue<String> handled = new ConcurrentLinkedQueue<>();
         CountDownLatch started = new CountDownLatch(3);
         CountDownLatch go = new CountDownLatch(1);
-        try (CuttingRelay relay = new CuttingRelay(server.port());
-                SynapClient cut = LiveServer.clientOf(relay.port());
+        try (DisconnectingProxy relay = new DisconnectingProxy(server.port());
+                SynapClient cut = ClientServerFixture.clientOf(relay.port());
                 Worker _ = cut.queues()
                         .worker("cut")
                         .concurrency(3)

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.client.SynapClient;
 import io.synap.client.transport.Command;
 import io.synap.server.command.CommandCatalogue;
-import io.synap.server.command.Retry;
+import io.synap.server.command.RetrySafety;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.net.URI;
@@ -37,10 +37,10 @@ class RetryRulesTest {
         }
         assertThat(commands).hasSizeGreaterThan(80);
         assertThat(commands).allSatisfy(command -> {
-            Retry allowed = CommandCatalogue.get(command.name()).retry();
+            RetrySafety allowed = CommandCatalogue.get(command.name()).retry();
             switch (command.retry()) {
-                case FREELY -> assertThat(allowed).as(command.name()).isEqualTo(Retry.FREELY);
-                case IN_SESSION -> assertThat(allowed).as(command.name()).isEqualTo(Retry.IN_SESSION);
+                case FREELY -> assertThat(allowed).as(command.name()).isEqualTo(RetrySafety.FREELY);
+                case IN_SESSION -> assertThat(allowed).as(command.name()).isEqualTo(RetrySafety.IN_SESSION);
                 case NEVER -> assertThat(allowed).as(command.name()).isNotNull();
             }
         });

@@ -24,7 +24,7 @@ import io.synap.client.room.TopicInfo;
 import io.synap.client.room.Trim;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.Eventually;
-import io.synap.server.lifecycle.ProgramServer;
+import io.synap.server.lifecycle.InProcessServerFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,13 +49,13 @@ final class RoomClientTest {
     @TempDir
     private static Path folder;
 
-    private static ProgramServer server;
+    private static InProcessServerFixture server;
     private static SynapClient client;
     private static BlockingRooms<String> rooms;
 
     @BeforeAll
     static void start() throws IOException {
-        server = new ProgramServer(folder.resolve("data"));
+        server = new InProcessServerFixture(folder.resolve("data"));
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
         rooms = client.rooms().blocking();
     }

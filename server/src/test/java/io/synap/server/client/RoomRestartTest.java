@@ -13,7 +13,7 @@ import io.synap.client.room.RoomItem;
 import io.synap.client.room.SharedGroupSettings;
 import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
-import io.synap.server.Ports;
+import io.synap.server.TestPorts;
 import io.synap.server.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ final class RoomRestartTest {
     /** With fsync always, what was published stays, and each follower is told it exactly once, without a gap. */
     @Test
     void aFollowerResumesExactlyWhereItWas() throws IOException {
-        int port = Ports.free();
+        int port = TestPorts.free();
         String[] settings = {"http.port=" + port, "persistence.fsync=always"};
         ServerProcess server = ServerProcess.start(folder.resolve("data"), settings);
         try (SynapClient client = SynapClient.connect(new ClientOptions()

@@ -34,7 +34,7 @@ final class TracedClientTest {
                     .addSpanProcessor(SimpleSpanProcessor.create(spans))
                     .build())
             .build();
-    private final LiveServer server = new LiveServer();
+    private final ClientServerFixture server = new ClientServerFixture();
     private final SynapClient client = SynapClient.connect(
             new ClientOptions().endpoint("127.0.0.1:" + server.port()).observer(new OpenTelemetryObserver(telemetry)));
 

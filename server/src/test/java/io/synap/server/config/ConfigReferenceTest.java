@@ -16,7 +16,7 @@ class ConfigReferenceTest {
     private static final String HOW_TO_REGENERATE = "%s differs from the settings' declarations; regenerate it with"
             + " './synap test ConfigReferenceTest -Dsynap.regenerate=true'";
 
-    private final ConfigReference reference = new ConfigReference(Catalogue.OF_SYNAP);
+    private final ConfigReference reference = new ConfigReference(SettingCatalogue.OF_SYNAP);
 
     @Test
     void committedFileIsTheGeneratedOne() throws IOException {

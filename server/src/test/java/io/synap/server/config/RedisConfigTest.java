@@ -142,13 +142,13 @@ class RedisConfigTest {
 
     @Test
     void exactlyTheLiveSettingsCanBeSet() {
-        List<String> live = Catalogue.OF_SYNAP.settings().stream()
+        List<String> live = SettingCatalogue.OF_SYNAP.settings().stream()
                 .filter(SettingDefinition::live)
                 .map(SettingDefinition::path)
                 .toList();
-        assertThat(RedisParameter.all().values())
-                .filteredOn(RedisParameter.Live.class::isInstance)
-                .extracting(parameter -> ((RedisParameter.Live) parameter).path())
+        assertThat(RedisConfigParameter.all().values())
+                .filteredOn(RedisConfigParameter.Live.class::isInstance)
+                .extracting(parameter -> ((RedisConfigParameter.Live) parameter).path())
                 .containsExactlyInAnyOrderElementsOf(live);
     }
 }

@@ -28,7 +28,7 @@ class SettingsTest {
     private static final Map<String, String> OTHERS = others();
 
     private static final SynapConfig DEFAULTS = SynapConfig.defaults();
-    private static final Map<String, Object> DEFAULT_VALUES = Catalogue.OF_SYNAP.valuesOf(DEFAULTS);
+    private static final Map<String, Object> DEFAULT_VALUES = SettingCatalogue.OF_SYNAP.valuesOf(DEFAULTS);
 
     @TempDir
     static Path folder;
@@ -305,7 +305,7 @@ class SettingsTest {
         Object value = setting.type().read(other(setting)).orElseThrow();
         assertThat(value).isNotEqualTo(setting.byDefault());
         expected.put(setting.path(), value);
-        assertThat(Catalogue.OF_SYNAP.valuesOf(config)).isEqualTo(expected);
+        assertThat(SettingCatalogue.OF_SYNAP.valuesOf(config)).isEqualTo(expected);
     }
 
     private SynapConfig load(Map<String, String> environment, List<String> sets) {
@@ -331,12 +331,12 @@ class SettingsTest {
     }
 
     static Stream<SettingDefinition> settings() {
-        return Catalogue.OF_SYNAP.settings().stream();
+        return SettingCatalogue.OF_SYNAP.settings().stream();
     }
 
     private static Map<String, String> others() {
         Map<String, String> others = new LinkedHashMap<>();
-        OtherValues.putAll(others);
+        NonDefaultSettings.putAll(others);
         putLogs(others);
         putAi(others);
         putMonitor(others);

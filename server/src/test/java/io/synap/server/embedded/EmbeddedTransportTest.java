@@ -24,7 +24,7 @@ import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.Attempts;
+import io.synap.server.TimingRetries;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
@@ -246,7 +246,7 @@ class EmbeddedTransportTest {
         SynapServer server = server();
         try (SynapClient client = client(server)) {
             command(client, "queue.create", with("queue", "jobs"));
-            Attempts.untilOnePasses(_ -> {
+            TimingRetries.untilOnePasses(_ -> {
                 long began = System.nanoTime();
                 Value nothing =
                         command(client, "queue.receive", with("queue", "jobs").integer("wait_ms", 200));

@@ -10,15 +10,15 @@ import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.RecordOperation;
-import io.synap.replication.files.DiskFiles;
+import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.server.Eventually;
-import io.synap.server.kv.KeyMoves;
-import io.synap.server.node.Expiry;
-import io.synap.server.security.Grant;
-import io.synap.server.security.Rights;
-import io.synap.server.value.NativeText;
+import io.synap.server.kv.KeyMoveService;
+import io.synap.server.node.ExpirySweeper;
+import io.synap.server.security.PermissionGrant;
+import io.synap.server.security.EffectivePermissions;
+import io.synap.server.value.NativeByteString;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,31 +43,31 @@ final class ChangeFeedTest {
     @SuppressWarnings("NullAway.Init") // JUnit sets it.
     private Path folder;
 
-    private FeedNode open() throws IOException {
-        return open(FeedLimits.DEFAULTS);
+    private ChangeFeedFixture open() throws IOException {
+        return open(ChangeFeedLimits.DEFAULTS);
     }
 
-    private FeedNode open(FeedLimits limits) throws IOException {
-        return new FeedNode(folder, new DiskFiles(), FsyncPolicy.OS, limits);
+    private ChangeFeedFixture open(ChangeFeedLimits limits) throws IOException {
+        return new ChangeFeedFixture(folder, new DiskFileStore(), FsyncPolicy.OS, limits);
     }
 
     /** Takes whatever comes, and counts it as taken at once unless told otherwise. */
-    private static final class Taker implements ChangeReceiver {
-        final List<Change> seen = Collections.synchronizedList(new ArrayList<>());
+    private static final class Taker implements ChangeFeedListener {
+        final List<ChangeFeedEntry> seen = Collections.synchronizedList(new ArrayList<>());
         final List<String> gaps = Collections.synchronizedList(new ArrayList<>());
         final CompletableFuture<SynapException> end = new CompletableFuture<>();
-        private volatile @Nullable FeedSubscription subscription;
+        private volatile @Nullable ChangeFeedSubscription subscription;
 
-        void takes(FeedSubscription from) {
+        void takes(ChangeFeedSubscription from) {
             subscription = from;
             List.copyOf(seen).forEach(from::taken);
         }
 
         @Override
-        public void changes(List<Change> changes) {
+        public void changes(List<ChangeFeedEntry> changes) {
             synchronized (seen) {
                 seen.addAll(changes);
-                FeedSubscription from = subscription;
+                ChangeFeedSubscription from = subscription;
                 if (from != null) {
                     changes.forEach(from::taken);
                 }
@@ -89,7 +89,7 @@ final class ChangeFeedTest {
         }
     }
 
-    private static List<String> told(List<Change> changes) {
+    private static List<String> told(List<ChangeFeedEntry> changes) {
         synchronized (changes) {
             return changes.stream()
                     .map(each -> each.operation() + " " + each.name() + shown(each.detail()))
@@ -97,24 +97,24 @@ final class ChangeFeedTest {
         }
     }
 
-    private static String shown(Change.Detail detail) {
+    private static String shown(ChangeFeedEntry.Detail detail) {
         return switch (detail) {
-            case Change.Detail.None ignored -> "";
-            case Change.Detail.Value value -> "=" + value.bytes();
-            case Change.Detail.LongValue value -> "=" + value.bytes() + " bytes";
-            case Change.Detail.Collection of -> " " + of.type().text();
-            case Change.Detail.Superseded ignored -> " superseded";
-            case Change.Detail.RenamedTo renamed -> "->" + renamed.target();
-            case Change.Detail.RenamedFrom renamed -> "<-" + renamed.source() + shown(renamed.value());
-            case Change.Detail.Count count -> " x" + count.items();
-            case Change.Detail.InGroup in -> " @" + in.group();
+            case ChangeFeedEntry.Detail.None ignored -> "";
+            case ChangeFeedEntry.Detail.Value value -> "=" + value.bytes();
+            case ChangeFeedEntry.Detail.LongValue value -> "=" + value.bytes() + " bytes";
+            case ChangeFeedEntry.Detail.Collection of -> " " + of.type().text();
+            case ChangeFeedEntry.Detail.Superseded ignored -> " superseded";
+            case ChangeFeedEntry.Detail.RenamedTo renamed -> "->" + renamed.target();
+            case ChangeFeedEntry.Detail.RenamedFrom renamed -> "<-" + renamed.source() + shown(renamed.value());
+            case ChangeFeedEntry.Detail.Count count -> " x" + count.items();
+            case ChangeFeedEntry.Detail.InGroup in -> " @" + in.group();
         };
     }
 
     @Test
-    void everyChangeOfAKeyIsTold() throws IOException {
-        try (FeedNode node = open()) {
-            FeedPosition start = node.feed.now();
+    void everyChangeOfAKeyIsReported() throws IOException {
+        try (ChangeFeedFixture node = open()) {
+            ChangeFeedPosition start = node.feed.now();
             Bytes n = Bytes.utf8("{a}n");
             node.set("{a}k", "v");
             node.write(new KvOperation.Increment(n, 5));
@@ -122,13 +122,13 @@ final class ChangeFeedTest {
             node.write(new KvOperation.Append(Bytes.utf8("{a}k"), Bytes.utf8("w")));
             node.write(new KvOperation.Expire(n, System.currentTimeMillis() + 100_000, KvOperation.ExpireRule.ALWAYS));
             node.write(new KvOperation.Persist(n));
-            node.set("{a}long", "x".repeat(OperationChanges.VALUE_BYTES_MAX + 1));
+            node.set("{a}long", "x".repeat(OperationChangeDecoder.VALUE_BYTES_MAX + 1));
             node.write(new KvOperation.Expire(n, 5, KvOperation.ExpireRule.ALWAYS));
             node.write(new KvOperation.Delete(Bytes.utf8("{a}k"), new KvOperation.Condition.Always(), true, false));
             rename(node, "{a}long", "{a}name");
             node.commands().flushAll();
             node.end();
-            assertThat(told(node.readAll(start, FeedNode.EVERYTHING)))
+            assertThat(told(node.readAll(start, ChangeFeedFixture.EVERYTHING)))
                     .containsExactly(
                             "set {a}k=v",
                             "incr {a}n superseded",
@@ -147,14 +147,14 @@ final class ChangeFeedTest {
 
     @Test
     void aRenameShowsOnlyKeysThatTheClientMayRead() throws IOException {
-        try (FeedNode node = open()) {
-            FeedPosition start = node.feed.now();
+        try (ChangeFeedFixture node = open()) {
+            ChangeFeedPosition start = node.feed.now();
             node.set("{a}mine", "v");
             rename(node, "{a}mine", "{a}secret");
             rename(node, "{a}secret", "{a}my");
             rename(node, "{a}my", "{a}m");
             node.end();
-            Rights own = Rights.of(List.of(Grant.of("kv:{a}m*", List.of("read"))), "");
+            EffectivePermissions own = EffectivePermissions.of(List.of(PermissionGrant.of("kv:{a}m*", List.of("read"))), "");
             assertThat(told(node.readAll(start, new ChangeFilter(Set.of(), List.of(), own))))
                     .containsExactly(
                             "set {a}mine=v", "del {a}mine", "set {a}my=v", "set {a}m<-{a}my=v", "renamed {a}my->{a}m");
@@ -163,29 +163,29 @@ final class ChangeFeedTest {
 
     @Test
     void aValueThatTheOperationDoesNotCarryIsReadWhileItIsThere() throws IOException {
-        try (FeedNode node = open()) {
-            FeedPosition start = node.feed.now();
+        try (ChangeFeedFixture node = open()) {
+            ChangeFeedPosition start = node.feed.now();
             node.write(new KvOperation.Increment(Bytes.utf8("n"), 5));
-            assertThat(told(node.readAll(start, FeedNode.EVERYTHING))).containsExactly("incr n=5");
+            assertThat(told(node.readAll(start, ChangeFeedFixture.EVERYTHING))).containsExactly("incr n=5");
         }
     }
 
     @Test
-    void recordsOfTheServerAreNotTold() throws IOException {
-        try (FeedNode node = open()) {
-            FeedPosition start = node.feed.now();
+    void recordsOfTheServerAreNotReported() throws IOException {
+        try (ChangeFeedFixture node = open()) {
+            ChangeFeedPosition start = node.feed.now();
             node.write(new RecordOperation.Put(Bytes.utf8("user/ann"), Bytes.utf8("secret"), 0));
             node.write(new RecordOperation.Remove(Bytes.utf8("user/ann"), RecordOperation.ANY_VERSION));
             node.set("k", "v");
-            assertThat(told(node.readAll(start, FeedNode.EVERYTHING))).containsExactly("set k=v");
+            assertThat(told(node.readAll(start, ChangeFeedFixture.EVERYTHING))).containsExactly("set k=v");
         }
     }
 
     @Test
-    void expiredKeysAreTold() throws IOException {
+    void expiredKeysAreReported() throws IOException {
         long digest;
-        try (FeedNode node = open()) {
-            FeedPosition start = node.feed.now();
+        try (ChangeFeedFixture node = open()) {
+            ChangeFeedPosition start = node.feed.now();
             List<String> keys = new ArrayList<>();
             for (int i = 0; i < 500; i++) {
                 // Long names, so that one step does not take them all.
@@ -193,10 +193,10 @@ final class ChangeFeedTest {
                 node.setFor(key, "v", 20);
                 keys.add("expired " + key);
             }
-            try (Expiry passing = node.passing()) {
+            try (ExpirySweeper passing = node.passing()) {
                 Eventually.until(() -> passing.expired() == 500);
             }
-            ChangeFilter filter = new ChangeFilter(EnumSet.of(ChangeFamily.KV), List.of("{same}n*"), Rights.ALL);
+            ChangeFilter filter = new ChangeFilter(EnumSet.of(ChangedObjectType.KV), List.of("{same}n*"), EffectivePermissions.ALL);
             List<String> told = told(node.readAll(start, filter)).stream()
                     .filter(each -> each.startsWith("expired"))
                     .toList();
@@ -204,57 +204,57 @@ final class ChangeFeedTest {
             digest = node.digest();
         }
         // The log with the names is replayed to the same state.
-        try (FeedNode again = open()) {
+        try (ChangeFeedFixture again = open()) {
             assertThat(again.digest()).isEqualTo(digest);
         }
     }
 
     @Test
     void aFilterLetsThroughFamiliesAndNames() throws IOException {
-        try (FeedNode node = open()) {
-            FeedPosition start = node.feed.now();
+        try (ChangeFeedFixture node = open()) {
+            ChangeFeedPosition start = node.feed.now();
             node.set("user:1", "a");
             node.set("order:1", "b");
             node.set("user:2", "c");
             node.set("cart:9", "d");
-            assertThat(told(node.readAll(start, new ChangeFilter(Set.of(), List.of("user:?", "cart:*"), Rights.ALL))))
+            assertThat(told(node.readAll(start, new ChangeFilter(Set.of(), List.of("user:?", "cart:*"), EffectivePermissions.ALL))))
                     .containsExactlyInAnyOrder("set user:1=a", "set user:2=c", "set cart:9=d");
-            assertThat(node.readAll(start, new ChangeFilter(EnumSet.of(ChangeFamily.QUEUE), List.of(), Rights.ALL)))
+            assertThat(node.readAll(start, new ChangeFilter(EnumSet.of(ChangedObjectType.QUEUE), List.of(), EffectivePermissions.ALL)))
                     .isEmpty();
         }
     }
 
     @Test
     void aPageIsWaitedFor() throws IOException {
-        try (FeedNode node = open()) {
+        try (ChangeFeedFixture node = open()) {
             CompletableFuture<ChangePage> page =
-                    node.feed.read(node.feed.now(), new ChangeFilter(Set.of(), List.of("b"), Rights.ALL), 10, 20_000);
+                    node.feed.read(node.feed.now(), new ChangeFilter(Set.of(), List.of("b"), EffectivePermissions.ALL), 10, 20_000);
             node.set("a", "1");
             node.set("b", "2");
             ChangePage come = page.orTimeout(20, TimeUnit.SECONDS).join();
             assertThat(told(come.changes())).containsExactly("set b=2");
-            ChangePage empty = node.page(node.feed.parse(come.cursor()), FeedNode.EVERYTHING, 10, 5);
+            ChangePage empty = node.page(node.feed.parse(come.cursor()), ChangeFeedFixture.EVERYTHING, 10, 5);
             assertThat(empty.changes()).isEmpty();
         }
     }
 
     @Test
-    void afterARestartExactlyTheRestIsTold() throws IOException {
+    void afterARestartExactlyTheRestIsReported() throws IOException {
         String cursor;
-        try (FeedNode node = open()) {
-            FeedPosition start = node.feed.now();
+        try (ChangeFeedFixture node = open()) {
+            ChangeFeedPosition start = node.feed.now();
             for (int i = 0; i < 250; i++) {
                 node.set("k" + i, "v" + i);
             }
             node.awaitWritten();
-            ChangePage page = node.page(start, FeedNode.EVERYTHING, 100, 0);
+            ChangePage page = node.page(start, ChangeFeedFixture.EVERYTHING, 100, 0);
             assertThat(page.changes()).hasSize(100);
             cursor = page.cursor();
         }
-        try (FeedNode node = open()) {
+        try (ChangeFeedFixture node = open()) {
             node.set("after", "v");
-            List<Change> rest = node.readAll(node.feed.parse(cursor), FeedNode.EVERYTHING);
-            assertThat(rest.stream().filter(each -> each.family() == ChangeFamily.KV))
+            List<ChangeFeedEntry> rest = node.readAll(node.feed.parse(cursor), ChangeFeedFixture.EVERYTHING);
+            assertThat(rest.stream().filter(each -> each.family() == ChangedObjectType.KV))
                     .hasSize(151);
         }
     }
@@ -274,33 +274,33 @@ final class ChangeFeedTest {
         Path copy = folder.resolve("copy");
         String early;
         String late;
-        try (FeedNode node = open()) {
-            FeedPosition start = node.feed.now();
+        try (ChangeFeedFixture node = open()) {
+            ChangeFeedPosition start = node.feed.now();
             for (int i = 0; i < 200; i++) {
                 node.set("k" + i, "v" + i);
             }
             node.awaitWritten();
-            early = node.page(start, FeedNode.EVERYTHING, 50, 0).cursor();
+            early = node.page(start, ChangeFeedFixture.EVERYTHING, 50, 0).cursor();
             Eventually.until(() -> node.kept.log().written() == node.kept.log().appended());
             copyTo(copy);
             node.set("lost", "v");
             late = node.feed.now().cursor();
         }
-        try (FeedNode node = new FeedNode(copy, new DiskFiles(), FsyncPolicy.OS, FeedLimits.DEFAULTS)) {
-            FeedPosition from = node.feed.parse(early);
+        try (ChangeFeedFixture node = new ChangeFeedFixture(copy, new DiskFileStore(), FsyncPolicy.OS, ChangeFeedLimits.DEFAULTS)) {
+            ChangeFeedPosition from = node.feed.parse(early);
             assertThat(from.history()).isNotEqualTo(node.feed.now().history());
-            assertThat(node.readAll(from, FeedNode.EVERYTHING)).hasSize(150);
+            assertThat(node.readAll(from, ChangeFeedFixture.EVERYTHING)).hasSize(150);
             assertThat(node.feed.holds(node.feed.parse(late))).isFalse();
         }
     }
 
     @Test
     void whoIsSlowCatchesUpFromTheLog() throws IOException {
-        try (FeedNode node = open(new FeedLimits(10, 2, 64 << 10))) {
+        try (ChangeFeedFixture node = open(new ChangeFeedLimits(10, 2, 64 << 10))) {
             Taker slow = new Taker();
             Taker quick = new Taker();
-            FeedSubscription slowly = node.feed.subscribe(node.feed.now(), FeedNode.EVERYTHING, slow);
-            FeedSubscription quickly = node.feed.subscribe(node.feed.now(), FeedNode.EVERYTHING, quick);
+            ChangeFeedSubscription slowly = node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, slow);
+            ChangeFeedSubscription quickly = node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, quick);
             quick.takes(quickly);
             for (int i = 0; i < 3_000; i++) {
                 node.set("{a}k" + i, "v".repeat(50));
@@ -324,9 +324,9 @@ final class ChangeFeedTest {
 
     @Test
     void whatASlowOneMissesForGoodIsAGap() throws IOException {
-        try (FeedNode node = open(new FeedLimits(10, 2, 64 << 10))) {
+        try (ChangeFeedFixture node = open(new ChangeFeedLimits(10, 2, 64 << 10))) {
             Taker slow = new Taker();
-            FeedSubscription slowly = node.feed.subscribe(node.feed.now(), FeedNode.EVERYTHING, slow);
+            ChangeFeedSubscription slowly = node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, slow);
             node.set("{a}first", "v");
             slow.await(1);
             for (int i = 0; i < 3_000; i++) {
@@ -339,8 +339,8 @@ final class ChangeFeedTest {
             Eventually.until(() -> slow.gaps.size() == 1);
             Eventually.until(() -> told(slow.seen).contains("set {a}last=v"));
             // What came before the gap and what came after are each without a hole.
-            SequenceVector behind = FeedPosition.parse(slow.gaps.getFirst()).sequences();
-            List<Long> sequences = slow.seen.stream().map(Change::sequence).toList();
+            SequenceVector behind = ChangeFeedPosition.parse(slow.gaps.getFirst()).sequences();
+            List<Long> sequences = slow.seen.stream().map(ChangeFeedEntry::sequence).toList();
             int shard = slow.seen.getFirst().shard();
             int holes = 0;
             for (int i = 1; i < sequences.size(); i++) {
@@ -357,26 +357,26 @@ final class ChangeFeedTest {
 
     @Test
     void aCursorWhoseRestIsTrimmedIsExpired() throws IOException {
-        try (FeedNode node = open()) {
-            FeedPosition start = node.feed.now();
+        try (ChangeFeedFixture node = open()) {
+            ChangeFeedPosition start = node.feed.now();
             for (int i = 0; i < 3_000; i++) {
                 node.set("k" + i, "v".repeat(50));
             }
             node.snapshotTwice();
             assertThat(node.feed.holds(start)).isFalse();
-            assertThatThrownBy(() -> node.page(start, FeedNode.EVERYTHING, 10, 0))
+            assertThatThrownBy(() -> node.page(start, ChangeFeedFixture.EVERYTHING, 10, 0))
                     .hasCauseInstanceOf(SynapException.class)
                     .hasMessageContaining(node.feed.first().cursor());
-            assertThat(node.readAll(node.feed.first(), FeedNode.EVERYTHING)).isNotEmpty();
+            assertThat(node.readAll(node.feed.first(), ChangeFeedFixture.EVERYTHING)).isNotEmpty();
         }
     }
 
     @Test
     void cursorsOfOthersAreRefused() throws IOException {
-        try (FeedNode node = open()) {
+        try (ChangeFeedFixture node = open()) {
             node.set("k", "v");
-            FeedPosition now = node.feed.now();
-            assertThat(FeedPosition.parse(now.cursor())).isEqualTo(now);
+            ChangeFeedPosition now = node.feed.now();
+            assertThat(ChangeFeedPosition.parse(now.cursor())).isEqualTo(now);
             assertThat(now.cursor().length()).isLessThan(150);
             for (String wrong :
                     List.of("x", "!!", now.cursor() + "AA", now.cursor().substring(4))) {
@@ -387,24 +387,24 @@ final class ChangeFeedTest {
             }
             long[] ahead = now.sequences().toArray();
             ahead[3] += 10;
-            String forged = new FeedPosition(now.history(), SequenceVector.of(ahead)).cursor();
+            String forged = new ChangeFeedPosition(now.history(), SequenceVector.of(ahead)).cursor();
             assertThatThrownBy(() -> node.feed.parse(forged)).hasMessageContaining("ahead");
         }
     }
 
     @Test
-    void underFsyncAlwaysNothingIsToldBeforeItIsSynced() throws IOException {
-        HeldSyncs files = new HeldSyncs();
-        try (FeedNode node = new FeedNode(folder, files, FsyncPolicy.ALWAYS, FeedLimits.DEFAULTS)) {
+    void underFsyncAlwaysNothingIsReportedBeforeItIsSynced() throws IOException {
+        BlockingFsyncFileStore files = new BlockingFsyncFileStore();
+        try (ChangeFeedFixture node = new ChangeFeedFixture(folder, files, FsyncPolicy.ALWAYS, ChangeFeedLimits.DEFAULTS)) {
             Taker taker = new Taker();
-            FeedSubscription subscription = node.feed.subscribe(node.feed.now(), FeedNode.EVERYTHING, taker);
+            ChangeFeedSubscription subscription = node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, taker);
             taker.takes(subscription);
             node.set("before", "v");
             taker.await(1);
             files.hold();
             node.set("held", "v");
             Eventually.until(() -> node.kept.log().written() == node.kept.log().appended());
-            ChangePage page = node.page(node.feed.first(), FeedNode.EVERYTHING, 100, 50);
+            ChangePage page = node.page(node.feed.first(), ChangeFeedFixture.EVERYTHING, 100, 50);
             assertThat(told(page.changes())).contains("set before=v").doesNotContain("set held=v");
             assertThat(taker.seen).hasSize(1);
             files.release();
@@ -416,15 +416,15 @@ final class ChangeFeedTest {
 
     @Test
     void aValueCountsAsReplacedOnceThatIsSynced() throws IOException {
-        HeldSyncs files = new HeldSyncs();
-        try (FeedNode node = new FeedNode(folder, files, FsyncPolicy.ALWAYS, FeedLimits.DEFAULTS)) {
-            FeedPosition start = node.feed.now();
+        BlockingFsyncFileStore files = new BlockingFsyncFileStore();
+        try (ChangeFeedFixture node = new ChangeFeedFixture(folder, files, FsyncPolicy.ALWAYS, ChangeFeedLimits.DEFAULTS)) {
+            ChangeFeedPosition start = node.feed.now();
             Operation increment = new KvOperation.Increment(Bytes.utf8("n"), 1);
             node.write(increment);
             Eventually.until(() -> node.kept.log().synced() == node.kept.log().appended());
             files.hold();
             node.write(increment);
-            CompletableFuture<ChangePage> page = node.feed.read(start, FeedNode.EVERYTHING, 1, 0);
+            CompletableFuture<ChangePage> page = node.feed.read(start, ChangeFeedFixture.EVERYTHING, 1, 0);
             try {
                 assertThatThrownBy(() -> page.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
             } finally {
@@ -436,13 +436,13 @@ final class ChangeFeedTest {
 
     @Test
     void moreReadersThanMayAreRefused() throws IOException {
-        try (FeedNode node = open(new FeedLimits(1, 1, 64 << 10))) {
+        try (ChangeFeedFixture node = open(new ChangeFeedLimits(1, 1, 64 << 10))) {
             Taker taker = new Taker();
-            FeedSubscription subscription = node.feed.subscribe(node.feed.now(), FeedNode.EVERYTHING, taker);
-            assertThatThrownBy(() -> node.feed.subscribe(node.feed.now(), FeedNode.EVERYTHING, new Taker()))
+            ChangeFeedSubscription subscription = node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, taker);
+            assertThatThrownBy(() -> node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, new Taker()))
                     .hasMessageContaining("feed.subscribers_max");
             subscription.close();
-            node.feed.subscribe(node.feed.now(), FeedNode.EVERYTHING, taker);
+            node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, taker);
             node.feed.close();
             assertThat(taker.end.join().code()).isEqualTo(ErrorCode.SHUTTING_DOWN);
         }
@@ -453,15 +453,15 @@ final class ChangeFeedTest {
         for (var field : OperationType.class.getFields()) {
             byte type = field.getByte(null);
             if (OperationType.isOperation(type) && !OperationType.isOfRecords(type) && !OperationType.isOfMoves(type)) {
-                assertThat(OperationNames.isKnown(type)).as(field.getName()).isTrue();
+                assertThat(ChangeOperationNames.isKnown(type)).as(field.getName()).isTrue();
             }
         }
     }
 
-    private static void rename(FeedNode node, String from, String to) {
+    private static void rename(ChangeFeedFixture node, String from, String to) {
         node.commands()
                 .moves()
-                .execute(new KeyMoves.Order(
-                        KeyMoves.Kind.RENAME, new NativeText().set(from), new NativeText().set(to), 0, true));
+                .execute(new KeyMoveService.Order(
+                        KeyMoveService.Kind.RENAME, new NativeByteString().set(from), new NativeByteString().set(to), 0, true));
     }
 }

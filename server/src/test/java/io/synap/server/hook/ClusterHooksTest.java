@@ -1,14 +1,14 @@
 package io.synap.server.hook;
 
-import static io.synap.server.hook.HookedServer.code;
+import static io.synap.server.hook.HookServerFixture.code;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
 import io.synap.server.lifecycle.TestServer;
-import io.synap.server.logs.LogServer;
-import io.synap.server.node.Role;
-import io.synap.server.shards.JsonSocket;
-import io.synap.server.shards.TwoGroups;
+import io.synap.server.logs.LogServerFixture;
+import io.synap.server.node.ReplicationRole;
+import io.synap.server.shards.JsonWebSocketClient;
+import io.synap.server.shards.TwoGroupCluster;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,15 +21,15 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("nightly")
 class ClusterHooksTest {
-    private static final String ADMIN = "Bearer " + TestBackend.ADMIN_KEY;
+    private static final String ADMIN = "Bearer " + FakeHookBackend.ADMIN_KEY;
 
     @Test
-    void memberThatPassesOnCallsNoHook(@TempDir Path folder) throws Exception {
-        try (TestBackend backend = new TestBackend()) {
-            List<LogServer> members = LogServer.cluster(folder, 3, backend.settings(folder));
+    void forwardingMemberCallsNoHook(@TempDir Path folder) throws Exception {
+        try (FakeHookBackend backend = new FakeHookBackend()) {
+            List<LogServerFixture> members = LogServerFixture.cluster(folder, 3, backend.settings(folder));
             try {
                 Eventually.until(() -> members.stream().anyMatch(ClusterHooksTest::leads));
-                LogServer follower = members.stream()
+                LogServerFixture follower = members.stream()
                         .filter(each -> !leads(each))
                         .findFirst()
                         .orElseThrow();
@@ -38,19 +38,19 @@ class ClusterHooksTest {
 
                 chat(backend, follower.port());
             } finally {
-                members.forEach(LogServer::close);
+                members.forEach(LogServerFixture::close);
             }
         }
     }
 
-    private static boolean leads(LogServer member) {
-        return TestServer.node(member.server()).role() == Role.PRIMARY;
+    private static boolean leads(LogServerFixture member) {
+        return TestServer.node(member.server()).role() == ReplicationRole.PRIMARY;
     }
 
     @Test
     void groupThatServesTheRoomKnowsTheUserOfTheConnectHook(@TempDir Path folder) throws Exception {
-        try (TestBackend backend = new TestBackend();
-                TwoGroups groups = new TwoGroups(folder, backend.settings(folder))) {
+        try (FakeHookBackend backend = new FakeHookBackend();
+                TwoGroupCluster groups = new TwoGroupCluster(folder, backend.settings(folder))) {
             groups.authorize(ADMIN);
             groups.join().move("chat.a", 2);
             assertThat(groups.request(1, "PUT", "/stream/chat.a", "{}")).startsWith("20");
@@ -59,12 +59,12 @@ class ClusterHooksTest {
         }
     }
 
-    private static void chat(TestBackend backend, int port) throws Exception {
+    private static void chat(FakeHookBackend backend, int port) throws Exception {
         backend.on("publish", "ann", 200, "{'data':'changed'}");
-        try (Socket events = HookedServer.open(port, "/api/v1/streams/chat.a/events/live", "bob", false);
-                JsonSocket path = HookedServer.socket(port, "/ws/streams/chat.a", "cy");
-                JsonSocket socket = HookedServer.socket(port, "/ws", "ann")) {
-            var _ = HookedServer.readUntil(events, "event: connected");
+        try (Socket events = HookServerFixture.open(port, "/api/v1/streams/chat.a/events/live", "bob", false);
+                JsonWebSocketClient path = HookServerFixture.socket(port, "/ws/streams/chat.a", "cy");
+                JsonWebSocketClient socket = HookServerFixture.socket(port, "/ws", "ann")) {
+            var _ = HookServerFixture.readUntil(events, "event: connected");
             assertThat(path.next().path("type").asText()).isEqualTo("connected");
             assertThat(code(socket.ask("stream.subscribe", "{'room':'chat.a','credit':0}")))
                     .isEqualTo("ok");
@@ -72,7 +72,7 @@ class ClusterHooksTest {
                     .isEqualTo("ok");
 
             assertThat(path.next().path("data").asText()).isEqualTo("changed");
-            var _ = HookedServer.readUntil(events, "changed");
+            var _ = HookServerFixture.readUntil(events, "changed");
         }
         for (String user : List.of("ann", "bob", "cy")) {
             var _ = backend.awaitCall("disconnect", user);

@@ -1,16 +1,16 @@
 package io.synap.server.hook;
 
-import static io.synap.server.hook.HookedServer.BACKEND;
-import static io.synap.server.hook.HookedServer.CLOCK;
-import static io.synap.server.hook.HookedServer.HTTP;
-import static io.synap.server.hook.HookedServer.SERVER;
-import static io.synap.server.hook.HookedServer.admin;
-import static io.synap.server.hook.HookedServer.code;
-import static io.synap.server.hook.HookedServer.open;
-import static io.synap.server.hook.HookedServer.readUntil;
-import static io.synap.server.hook.HookedServer.room;
-import static io.synap.server.hook.HookedServer.socket;
-import static io.synap.server.hook.HookedServer.token;
+import static io.synap.server.hook.HookServerFixture.BACKEND;
+import static io.synap.server.hook.HookServerFixture.CLOCK;
+import static io.synap.server.hook.HookServerFixture.HTTP;
+import static io.synap.server.hook.HookServerFixture.SERVER;
+import static io.synap.server.hook.HookServerFixture.admin;
+import static io.synap.server.hook.HookServerFixture.code;
+import static io.synap.server.hook.HookServerFixture.open;
+import static io.synap.server.hook.HookServerFixture.readUntil;
+import static io.synap.server.hook.HookServerFixture.room;
+import static io.synap.server.hook.HookServerFixture.socket;
+import static io.synap.server.hook.HookServerFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,9 +19,9 @@ import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.error.RejectedException;
 import io.synap.server.Eventually;
-import io.synap.server.hook.TestBackend.Reply;
-import io.synap.server.logs.LogServer;
-import io.synap.server.shards.JsonSocket;
+import io.synap.server.hook.FakeHookBackend.Reply;
+import io.synap.server.logs.LogServerFixture;
+import io.synap.server.shards.JsonWebSocketClient;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
@@ -44,7 +44,7 @@ class ConnectHookTest {
 
     @Test
     void backendSeesChosenCookiesAndHeadersAndNamesTheUser() throws Exception {
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             JsonNode call = BACKEND.awaitCall("connect", user);
 
             assertThat(call.path("cookies")).hasToString("{\"session\":\"" + user + "\"}");
@@ -60,7 +60,7 @@ class ConnectHookTest {
     @Test
     void givenPermissionsStayWithinThoseOfTheSettings() throws Exception {
         BACKEND.on("connect", user, 200, "{'user':'" + user + "','permissions':[{'resource':'*','actions':['*']}]}");
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isEqualTo("ok");
             assertThat(code(socket.ask("kv.set", "{'key':'k','value':1}"))).isEqualTo("NO_PERMISSION");
             assertThat(code(socket.ask("stream.read", "{'room':'synap-audit'}")))
@@ -73,7 +73,7 @@ class ConnectHookTest {
     @Test
     void tokenOfALoginCommandIsNarrowedAlsoAfterItsRenewal() throws Exception {
         BACKEND.on("connect", user, 200, "{'permissions':[{'resource':'kv:mine','actions':['read']}]}");
-        try (JsonSocket socket = new JsonSocket(HTTP, SERVER.port(), "/ws", null)) {
+        try (JsonWebSocketClient socket = new JsonWebSocketClient(HTTP, SERVER.port(), "/ws", null)) {
             for (int login = 0; login < 2; login++) {
                 assertThat(code(socket.ask("connection.auth", "{'token':'" + token(user) + "'}")))
                         .isEqualTo("ok");
@@ -89,7 +89,7 @@ class ConnectHookTest {
         BACKEND.on("connect", user, 200, "{'permissions':[{'resource':'*','actions':['read','write']}]}");
         String request = "{'username':'" + user + "','permissions':[{'resource':'*','action':'all'}]}";
         String token = admin("POST", "/auth/tokens", request).path("token").asText();
-        try (JsonSocket socket = new JsonSocket(HTTP, SERVER.port(), "/ws", token)) {
+        try (JsonWebSocketClient socket = new JsonWebSocketClient(HTTP, SERVER.port(), "/ws", token)) {
             assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isEqualTo("ok");
             for (String queue : List.of("{logs}:notifications:shop:ops", "{logs}:jobs:HEALTH_CHECK")) {
                 assertThat(code(socket.ask("queue.publish", "{'queue':'" + queue + "','payload':'x'}")))
@@ -105,7 +105,7 @@ class ConnectHookTest {
     @Test
     void refusalAfterALoginCommandClosesTheConnection() throws Exception {
         BACKEND.on("connect", user, 403, "{'reason':'banned'}");
-        try (JsonSocket socket = new JsonSocket(HTTP, SERVER.port(), "/ws", null)) {
+        try (JsonWebSocketClient socket = new JsonWebSocketClient(HTTP, SERVER.port(), "/ws", null)) {
             var _ = socket.ask("connection.auth", "{'token':'" + token(user) + "'}");
 
             assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isEqualTo("HOOK_REFUSED");
@@ -128,7 +128,7 @@ class ConnectHookTest {
 
     @Test
     void infoOfTheBackendReplacesThatOfAMemberInEveryRoom() throws Exception {
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             var _ = socket.ask("presence.join", "{'room':'" + user + "','member':'" + user + "','info':{'is':'boss'}}");
 
             assertThat(admin("GET", "/api/v1/presence/" + user, "")
@@ -140,8 +140,8 @@ class ConnectHookTest {
 
     @Test
     void keysOfTheServerNeedNoHook() throws Exception {
-        try (JsonSocket socket =
-                new JsonSocket(HTTP, SERVER.port(), "/ws", TestBackend.ADMIN_KEY, "Cookie", "session=" + user)) {
+        try (JsonWebSocketClient socket =
+                new JsonWebSocketClient(HTTP, SERVER.port(), "/ws", FakeHookBackend.ADMIN_KEY, "Cookie", "session=" + user)) {
             assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isEqualTo("ok");
         }
         assertThat(BACKEND.calls("connect", "key:admin")).isEmpty();
@@ -151,7 +151,7 @@ class ConnectHookTest {
     @ValueSource(strings = {"/ws", "/ws/pubsub?channels=a"})
     void reasonOfARefusalClosesTheWebSocket(String path) throws Exception {
         BACKEND.on("connect", user, 403, "{'reason':'you are banned'}");
-        try (JsonSocket socket = socket(SERVER.port(), path, user)) {
+        try (JsonWebSocketClient socket = socket(SERVER.port(), path, user)) {
             assertThat(socket.next().path("closed").asInt()).isEqualTo(4430);
             assertThat(socket.closeReason()).isEqualTo("you are banned");
         }
@@ -161,7 +161,7 @@ class ConnectHookTest {
     void reasonOfARefusalAnswersARequestForEvents() {
         BACKEND.on("connect", user, 403, "{'reason':'you are banned'}");
 
-        LogServer.Answer answer = SERVER.get(EVENTS, "Cookie", "session=" + user);
+        LogServerFixture.Answer answer = SERVER.get(EVENTS, "Cookie", "session=" + user);
 
         assertThat(answer.code()).isEqualTo("HOOK_REFUSED");
         assertThat(answer.text()).contains("you are banned");
@@ -170,7 +170,7 @@ class ConnectHookTest {
     @Test
     void allowedGuestHasNoPermissions() throws Exception {
         BACKEND.on("connect", user, 204, "");
-        try (JsonSocket socket = socket(SERVER.port(), "/ws/pubsub?channels=a", user)) {
+        try (JsonWebSocketClient socket = socket(SERVER.port(), "/ws/pubsub?channels=a", user)) {
             assertThat(socket.next().path("closed").asInt()).isEqualTo(4401);
         }
         assertThat(SERVER.get(EVENTS, "Cookie", "session=" + user).status()).isEqualTo(401);
@@ -193,7 +193,7 @@ class ConnectHookTest {
             })
     void badAnswerClosesTheConnection(int status, String body) throws Exception {
         BACKEND.on("connect", user, status, body);
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             assertThat(socket.next().path("closed").asInt()).isEqualTo(4502);
         }
     }
@@ -201,7 +201,7 @@ class ConnectHookTest {
     @Test
     void expiredConnectionExecutesNothing() throws Exception {
         BACKEND.on("connect", user, 200, "{'user':'" + user + "','expires_in_seconds':5}");
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isEqualTo("ok");
             CLOCK.advance(Duration.ofSeconds(5));
 
@@ -263,8 +263,8 @@ class ConnectHookTest {
                 "disconnect",
                 user,
                 _ -> CompletableFuture.completedFuture(new Reply(attempts.incrementAndGet() < 2 ? 503 : 204, "")));
-        LogServer own = HookedServer.start();
-        try (JsonSocket socket = socket(own.port(), "/ws", user)) {
+        LogServerFixture own = HookServerFixture.start();
+        try (JsonWebSocketClient socket = socket(own.port(), "/ws", user)) {
             assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isEqualTo("ok");
             CompletableFuture<Void> stopped = CompletableFuture.runAsync(own::close);
             assertThat(socket.next().path("closed").asInt()).isEqualTo(1001);
@@ -272,7 +272,7 @@ class ConnectHookTest {
         }
 
         assertThat(BACKEND.callsOf(BACKEND.awaitCall("connect", user), "disconnect").stream()
-                        .map(TestBackend.Call::id))
+                        .map(FakeHookBackend.Call::id))
                 .hasSize(2)
                 .satisfies(ids -> assertThat(ids.getFirst()).isEqualTo(ids.getLast()));
     }
@@ -280,7 +280,7 @@ class ConnectHookTest {
     /** Lets another client come and go, after which a hook that was due before has been sent. */
     private static void awaitLaterDisconnect() throws InterruptedException {
         String other = "visitor" + USERS.incrementAndGet();
-        try (JsonSocket socket = socket(other)) {
+        try (JsonWebSocketClient socket = socket(other)) {
             var _ = socket.ask("auth.me", "{}");
         }
         var _ = BACKEND.awaitCall("disconnect", other);

@@ -3,12 +3,12 @@ package io.synap.server.hook;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.analysis.notification.Signature;
+import io.synap.analysis.notification.WebhookSignature;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.logs.LogServer;
+import io.synap.server.logs.LogServerFixture;
 import io.synap.server.process.RespClient;
-import io.synap.server.shards.JsonSocket;
+import io.synap.server.shards.JsonWebSocketClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -38,8 +38,8 @@ class NamespaceDefaultsTest {
                 "a:long:1", "5 null null",
                 "other", "null null null");
         String data = "persistence.dir=" + folder.resolve("data");
-        String secret = "realtime.secret_file=" + Files.writeString(folder.resolve("secret"), Signature.newSecret());
-        try (LogServer server = LogServer.start(
+        String secret = "realtime.secret_file=" + Files.writeString(folder.resolve("secret"), WebhookSignature.newSecret());
+        try (LogServerFixture server = LogServerFixture.start(
                         "persistence.enabled=true",
                         data,
                         "resp.enabled=true",
@@ -48,7 +48,7 @@ class NamespaceDefaultsTest {
                         "realtime.hook_url=http://127.0.0.1:1/",
                         NAMESPACES);
                 RespClient redis = new RespClient(server.server().respPort());
-                JsonSocket socket = new JsonSocket(HookedServer.HTTP, server.port(), "/ws", null)) {
+                JsonWebSocketClient socket = new JsonWebSocketClient(HookServerFixture.HTTP, server.port(), "/ws", null)) {
             for (String room : List.of("a:xadd", "a:xadd", "a:xadd", "a:long:1", "other")) {
                 var _ = redis.call("XADD", room, "*", "a", "b");
             }
@@ -75,13 +75,13 @@ class NamespaceDefaultsTest {
                     .contains("other")
                     .doesNotContain("a:secret");
         }
-        try (LogServer server = LogServer.start("persistence.enabled=true", data)) {
+        try (LogServerFixture server = LogServerFixture.start("persistence.enabled=true", data)) {
             expected.forEach((room, limits) ->
                     assertThat(retention(server, room)).as(room).isEqualTo(limits));
         }
     }
 
-    private static String retention(LogServer server, String room) {
+    private static String retention(LogServerFixture server, String room) {
         var limits = server.get("/api/v1/streams/" + room).ok().path("retention");
         return limits.path("count") + " " + limits.path("bytes") + " " + limits.path("age_ms");
     }

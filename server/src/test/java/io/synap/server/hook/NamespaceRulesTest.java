@@ -1,23 +1,23 @@
 package io.synap.server.hook;
 
-import static io.synap.server.hook.HookedServer.BACKEND;
-import static io.synap.server.hook.HookedServer.SERVER;
-import static io.synap.server.hook.HookedServer.admin;
-import static io.synap.server.hook.HookedServer.code;
-import static io.synap.server.hook.HookedServer.events;
-import static io.synap.server.hook.HookedServer.room;
-import static io.synap.server.hook.HookedServer.send;
-import static io.synap.server.hook.HookedServer.socket;
-import static io.synap.server.hook.HookedServer.token;
+import static io.synap.server.hook.HookServerFixture.BACKEND;
+import static io.synap.server.hook.HookServerFixture.SERVER;
+import static io.synap.server.hook.HookServerFixture.admin;
+import static io.synap.server.hook.HookServerFixture.code;
+import static io.synap.server.hook.HookServerFixture.events;
+import static io.synap.server.hook.HookServerFixture.room;
+import static io.synap.server.hook.HookServerFixture.send;
+import static io.synap.server.hook.HookServerFixture.socket;
+import static io.synap.server.hook.HookServerFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
-import io.synap.server.hook.TestBackend.Reply;
-import io.synap.server.logs.LogServer;
-import io.synap.server.node.RequestMemory;
+import io.synap.server.hook.FakeHookBackend.Reply;
+import io.synap.server.logs.LogServerFixture;
+import io.synap.server.node.RequestHeapBudget;
 import io.synap.server.process.RespClient;
-import io.synap.server.shards.JsonSocket;
+import io.synap.server.shards.JsonWebSocketClient;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The subscribe and publish hooks, and the other rules of the namespaces in {@link TestBackend#settings}. */
+/** The subscribe and publish hooks, and the other rules of the namespaces in {@link FakeHookBackend#settings}. */
 @Timeout(60)
 class NamespaceRulesTest {
     private static final AtomicInteger USERS = new AtomicInteger();
@@ -39,7 +39,7 @@ class NamespaceRulesTest {
     void refusedSubscriberReadsNothingByAnyCommand() throws Exception {
         BACKEND.on("subscribe", user, 403, "{'reason':'not a member'}");
         var _ = admin("POST", "/stream/" + chat + "/publish", "{'data':'secret','correlation_id':'" + user + "'}");
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             for (String command : List.of(
                     "stream.subscribe",
                     "stream.read",
@@ -65,7 +65,7 @@ class NamespaceRulesTest {
 
     @Test
     void patternsThatReachAGuardedNamespaceAreRefused() throws Exception {
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             for (String pattern : List.of("#", ">", "*.a", "chat.*", "chat.a.>", "chat.open.#")) {
                 assertThat(code(socket.ask("pubsub.subscribe", "{'channels':'" + pattern + "'}")))
                         .as(pattern)
@@ -122,7 +122,7 @@ class NamespaceRulesTest {
     void backendSetsTheStartAndTheInfoOfASubscriberThatJoinsByItself() throws Exception {
         var _ = admin("POST", "/api/v1/streams/" + chat + "/events", "{'events':[{'data':0},{'data':1}]}");
         BACKEND.on("subscribe", user, 200, "{'from':1,'info':{'role':'guest'}}");
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             assertThat(code(socket.ask("stream.read", inChat))).isEqualTo("HOOK_REFUSED");
             assertThat(code(socket.ask("stream.subscribe", "{'room':'" + chat + "','from':'first'}")))
                     .isEqualTo("ok");
@@ -138,7 +138,7 @@ class NamespaceRulesTest {
     @Test
     void presenceCanBeOff() throws Exception {
         String news = room("news." + user);
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             assertThat(code(socket.ask("presence.join", "{'room':'" + news + "','member':'" + user + "'}")))
                     .isEqualTo("NO_PERMISSION");
             assertThat(code(socket.ask("stream.subscribe", "{'room':'" + news + "','presence':true}")))
@@ -156,7 +156,7 @@ class NamespaceRulesTest {
                 call -> CompletableFuture.completedFuture(new Reply(
                         200, "{'data':" + 10 * call.at("/message/data").asInt() + "}")));
         String key = token(user);
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             var _ = socket.ask("stream.publish", "{'room':'" + chat + "','data':1,'events':[{'data':0}]}");
             var _ = socket.ask("stream.mpublish", "{'room':'" + chat + "','events':[{'data':2},{'data':3}]}");
             var _ = send(key, "POST", "/api/v1/streams/" + chat + "/events", "{'events':[{'data':4}]}")
@@ -187,7 +187,7 @@ class NamespaceRulesTest {
                 user,
                 call -> CompletableFuture.completedFuture(
                         new Reply(call.at("/message/data").asInt() == 2 ? 403 : 204, "")));
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             assertThat(code(socket.ask("stream.mpublish", "{'room':'" + chat + "','events':[{'data':1},{'data':2}]}")))
                     .isEqualTo("HOOK_REFUSED");
         }
@@ -198,7 +198,7 @@ class NamespaceRulesTest {
     void publishesOfAConnectionKeepTheirOrderWhileOthersAreServed() throws Exception {
         CompletableFuture<Reply> held = BACKEND.hold("publish", user);
         String plain = room("plain." + user);
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             for (int i = 0; i < 20; i++) {
                 socket.send("stream.publish", "{'room':'" + chat + "','data':" + i + "}");
             }
@@ -221,7 +221,7 @@ class NamespaceRulesTest {
     @Test
     void allowedEventIsStoredAlsoIfItsClientHasLeft() {
         CompletableFuture<Reply> held = BACKEND.hold("publish", user);
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             socket.send("stream.publish", "{'room':'" + chat + "','data':1}");
             var _ = BACKEND.awaitCall("publish", user);
         }
@@ -233,17 +233,17 @@ class NamespaceRulesTest {
     @Test
     void messageCountsAsMemoryUntilItsHookEndsAlsoIfItsClientHasLeft() {
         CompletableFuture<Reply> held = BACKEND.hold("publish", user);
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             socket.send("stream.publish", "{'room':'" + chat + "','data':[" + "{},".repeat(50_000) + "0]}");
             var _ = BACKEND.awaitCall("publish", user);
         }
         var _ = BACKEND.awaitCall("disconnect", user);
-        long taken = RequestMemory.OF_PROCESS.taken();
+        long taken = RequestHeapBudget.OF_PROCESS.taken();
         assertThat(taken).isGreaterThan(1 << 20);
 
         held.complete(new Reply(403, ""));
 
-        Eventually.until(() -> RequestMemory.OF_PROCESS.taken() < taken - (1 << 20));
+        Eventually.until(() -> RequestHeapBudget.OF_PROCESS.taken() < taken - (1 << 20));
     }
 
     @Test
@@ -269,7 +269,7 @@ class NamespaceRulesTest {
         String club = room("club." + user);
         String event = "{'room':'" + club + "','data':1}";
         String message = "{'topic':'" + club + "','payload':1}";
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             assertThat(code(socket.ask("stream.publish", event))).isEqualTo("NO_PERMISSION");
             var _ = socket.ask("stream.subscribe", "{'room':'" + club + "','credit':0}");
             assertThat(code(socket.ask("stream.publish", event))).isEqualTo("ok");
@@ -291,7 +291,7 @@ class NamespaceRulesTest {
                 user,
                 200,
                 "{'user':'" + user + "','permissions':[{'resource':'stream:chat.x','actions':['read','write']}]}");
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             assertThat(code(socket.ask("stream.subscribe", inChat))).isEqualTo("NO_PERMISSION");
             assertThat(code(socket.ask("stream.publish", "{'room':'" + chat + "','data':1}")))
                     .isEqualTo("NO_PERMISSION");
@@ -302,7 +302,7 @@ class NamespaceRulesTest {
     @Test
     void tooLargeAnswerPublishesNothing() throws Exception {
         BACKEND.on("publish", user, 200, "{'data':'" + "x".repeat(300_000) + "'}");
-        try (JsonSocket socket = socket(user)) {
+        try (JsonWebSocketClient socket = socket(user)) {
             assertThat(socket.ask("stream.publish", "{'room':'" + chat + "','data':1}")
                             .toString())
                     .contains("HOOK_FAILED", "realtime.answer_bytes_max");
@@ -315,17 +315,17 @@ class NamespaceRulesTest {
     void lateAnswerFailsAndFurtherCallsAreRefusedAtTheLimit() throws Exception {
         var _ = BACKEND.hold("publish", user);
         String message = "{'topic':'chat.a','payload':1}";
-        try (LogServer own = HookedServer.start("realtime.calls_max=1", "realtime.timeout_millis=4000");
-                JsonSocket first = socket(own.port(), "/ws", user)) {
+        try (LogServerFixture own = HookServerFixture.start("realtime.calls_max=1", "realtime.timeout_millis=4000");
+                JsonWebSocketClient first = socket(own.port(), "/ws", user)) {
             var _ = first.ask("auth.me", "{}");
             first.send("pubsub.publish", message);
             var _ = BACKEND.awaitCall("publish", user);
 
-            try (JsonSocket second = socket(own.port(), "/ws", user)) {
+            try (JsonWebSocketClient second = socket(own.port(), "/ws", user)) {
                 assertThat(second.next().path("closed").asInt()).isEqualTo(4503);
             }
             assertThat(first.next().toString()).contains("HOOK_FAILED", "realtime.timeout_millis");
-            assertThat(own.get("/metrics", "Authorization", "Bearer " + TestBackend.ADMIN_KEY)
+            assertThat(own.get("/metrics", "Authorization", "Bearer " + FakeHookBackend.ADMIN_KEY)
                             .text())
                     .contains(
                             "synap_hook_calls_total{hook=\"publish\",result=\"failed\"} 1",

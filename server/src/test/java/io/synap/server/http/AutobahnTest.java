@@ -35,7 +35,7 @@ final class AutobahnTest {
         // The suite sends and awaits messages of up to 16 MiB.
         WebSocketSettings large =
                 new WebSocketSettings(true, 64 * MIB, 128L * MIB, 256L * MIB, 10, 64, 30_000, 90_000, 120_000, true);
-        try (RunningServer server = new RunningServer(large)) {
+        try (HttpServerFixture server = new HttpServerFixture(large)) {
             Path specification = folder.resolve("specification.json");
             Files.writeString(specification, """
                 {"options": {"failByDrop": false}, "outdir": "reports", "cases": ["*"], "exclude-cases": [],

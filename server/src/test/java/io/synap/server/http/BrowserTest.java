@@ -61,12 +61,12 @@ final class BrowserTest {
         """;
 
     private final Queue<String> told = new ConcurrentLinkedQueue<>();
-    private RunningServer server;
+    private HttpServerFixture server;
     private HttpServer pages;
 
     @BeforeEach
     void start() throws IOException {
-        server = new RunningServer();
+        server = new HttpServerFixture();
         pages = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         pages.createContext("/told", exchange -> {
             told.add(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));

@@ -2,10 +2,10 @@ package io.synap.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.Engine;
-import io.synap.replication.Persistence;
+import io.synap.engine.StorageEngine;
+import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
-import io.synap.replication.files.DiskFiles;
+import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
@@ -29,18 +29,18 @@ final class DurabilityTest {
     @TempDir
     Path folder;
 
-    private Persistence open(FsyncPolicy fsync, Engine engine) throws Exception {
+    private NodePersistence open(FsyncPolicy fsync, StorageEngine engine) throws Exception {
         // The smallest ring there can be, and a sync that comes of its own only after the test.
         LogOptions log = new LogOptions(fsync, 1 << 15, 2048, 8, 64 * 1024, 1 << 20, 600_000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
-        return Persistence.open(folder, options, new DiskFiles(), engine, Clock.systemUTC(), new Random(1));
+        return NodePersistence.open(folder, options, new DiskFileStore(), engine, Clock.systemUTC(), new Random(1));
     }
 
     @Test
     void aWriteThatAsksForFsyncIsSyncedWhenItIsAnswered() throws Exception {
-        Engine engine = RunningServer.newEngine();
-        Persistence kept = open(FsyncPolicy.EVERYSEC, engine);
-        try (RunningServer server = new RunningServer(RunningServer.LIMITS, engine, kept, false)) {
+        StorageEngine engine = HttpServerFixture.newEngine();
+        NodePersistence kept = open(FsyncPolicy.EVERYSEC, engine);
+        try (HttpServerFixture server = new HttpServerFixture(HttpServerFixture.LIMITS, engine, kept, false)) {
             for (int i = 0; i < 20; i++) {
                 assertThat(server.send("PUT /api/v1/kv/a" + i, "v").statusCode())
                         .isEqualTo(201);
@@ -58,9 +58,9 @@ final class DurabilityTest {
 
     @Test
     void underFsyncAlwaysNothingIsShownBeforeItIsSynced() throws Exception {
-        Engine engine = RunningServer.newEngine();
-        Persistence kept = open(FsyncPolicy.ALWAYS, engine);
-        try (RunningServer server = new RunningServer(RunningServer.LIMITS, engine, kept, true)) {
+        StorageEngine engine = HttpServerFixture.newEngine();
+        NodePersistence kept = open(FsyncPolicy.ALWAYS, engine);
+        try (HttpServerFixture server = new HttpServerFixture(HttpServerFixture.LIMITS, engine, kept, true)) {
             for (int i = 0; i < 20; i++) {
                 assertThat(server.send("PUT /api/v1/kv/k", "v" + i).statusCode())
                         .isIn(200, 201);
@@ -73,12 +73,12 @@ final class DurabilityTest {
 
     @Test
     void aToolAnswersWhenItsWriteIsSynced() throws Exception {
-        HeldSyncs syncs = new HeldSyncs();
-        Engine engine = RunningServer.newEngine();
+        PausableFsyncFiles syncs = new PausableFsyncFiles();
+        StorageEngine engine = HttpServerFixture.newEngine();
         LogOptions log = new LogOptions(FsyncPolicy.ALWAYS, 16 << 20, 64 << 10, 12, 64 << 20, 64 << 20, 1000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
-        Persistence kept = Persistence.open(folder, options, syncs.files(), engine, Clock.systemUTC(), new Random(1));
-        try (RunningServer server = new RunningServer(RunningServer.LIMITS, engine, kept, true)) {
+        NodePersistence kept = NodePersistence.open(folder, options, syncs.files(), engine, Clock.systemUTC(), new Random(1));
+        try (HttpServerFixture server = new HttpServerFixture(HttpServerFixture.LIMITS, engine, kept, true)) {
             McpClient mcp = McpClient.at(server.port());
             mcp.call("key_set", "key", "b", "value", "synced");
             syncs.hold();
@@ -99,14 +99,14 @@ final class DurabilityTest {
     /** Another reply of the same event loop must not take over what the first part of a long one waits for. */
     @Test
     void noPartOfALongReplyIsShownBeforeItIsSynced() throws Exception {
-        HeldSyncs syncs = new HeldSyncs();
-        Engine engine = RunningServer.newEngine();
+        PausableFsyncFiles syncs = new PausableFsyncFiles();
+        StorageEngine engine = HttpServerFixture.newEngine();
         LogOptions log = new LogOptions(FsyncPolicy.ALWAYS, 16 << 20, 64 << 10, 12, 64 << 20, 64 << 20, 1000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
-        Persistence kept = Persistence.open(folder, options, syncs.files(), engine, Clock.systemUTC(), new Random(1));
-        try (RunningServer server = new RunningServer(RunningServer.LIMITS, engine, kept, true);
-                SocketClient writer = SocketClient.open(server, "/ws");
-                SocketClient reader = SocketClient.open(server, "/ws")) {
+        NodePersistence kept = NodePersistence.open(folder, options, syncs.files(), engine, Clock.systemUTC(), new Random(1));
+        try (HttpServerFixture server = new HttpServerFixture(HttpServerFixture.LIMITS, engine, kept, true);
+                RawWebSocketClient writer = RawWebSocketClient.open(server, "/ws");
+                RawWebSocketClient reader = RawWebSocketClient.open(server, "/ws")) {
             for (String large : List.of("b", "c", "d")) {
                 server.send("PUT /api/v1/kv/" + large, "x".repeat(400_000));
             }
@@ -124,12 +124,12 @@ final class DurabilityTest {
     }
 
     @Test
-    void writesWaitForRoomAndNoneIsLost() throws Exception {
-        Engine engine = RunningServer.newEngine();
-        Persistence kept = open(FsyncPolicy.OS, engine);
+    void writesWaitForLogCapacityAndNoneIsLost() throws Exception {
+        StorageEngine engine = HttpServerFixture.newEngine();
+        NodePersistence kept = open(FsyncPolicy.OS, engine);
         int writers = 16;
         int each = 60;
-        try (RunningServer server = new RunningServer(RunningServer.LIMITS, engine, kept, false)) {
+        try (HttpServerFixture server = new HttpServerFixture(HttpServerFixture.LIMITS, engine, kept, false)) {
             byte[] large = new byte[40_000];
             List<Future<?>> running = new ArrayList<>();
             try (ExecutorService pool = Executors.newFixedThreadPool(writers)) {

@@ -2,10 +2,10 @@ package io.synap.server.http;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.call.system.Admin;
+import io.synap.server.call.system.ServerAdmin;
 import io.synap.server.cluster.ClusterAdmin;
-import io.synap.server.completion.Requester;
-import io.synap.server.replica.LonePrimary;
+import io.synap.server.completion.OperationRequester;
+import io.synap.server.replica.StubReplicationAdmin;
 import io.synap.server.replica.ReplicationAdmin;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** A minimal fake of the server's administrative interface. */
-final class FakeAdmin implements Admin {
+final class FakeAdmin implements ServerAdmin {
     volatile Readiness readiness = Readiness.READY;
     volatile String metrics = "# TYPE up gauge\nup 1\n";
 
@@ -50,12 +50,12 @@ final class FakeAdmin implements Admin {
     }
 
     @Override
-    public CompletionStage<String> backup(String name, Requester by) {
+    public CompletionStage<String> backup(String name, OperationRequester by) {
         return CompletableFuture.completedFuture("backed up as " + name);
     }
 
     @Override
-    public CompletionStage<Void> snapshotNow(Requester by) {
+    public CompletionStage<Void> snapshotNow(OperationRequester by) {
         return CompletableFuture.completedFuture(null);
     }
 
@@ -98,7 +98,7 @@ final class FakeAdmin implements Admin {
 
     @Override
     public ReplicationAdmin replication() {
-        return new LonePrimary();
+        return new StubReplicationAdmin();
     }
 
     @Override

@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.tls.TlsFiles;
-import io.synap.server.Attempts;
+import io.synap.server.TimingRetries;
 import io.synap.server.Eventually;
-import io.synap.server.account.AccountChanges.Author;
-import io.synap.server.account.AccountLab;
+import io.synap.server.account.AccountWriter.Author;
+import io.synap.server.account.AccountFixture;
 import io.synap.server.command.AccessControl;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.security.Grant;
-import io.synap.server.tls.Certificates;
-import io.synap.server.tls.TestAuthority;
+import io.synap.server.security.PermissionGrant;
+import io.synap.server.tls.CertificateReloader;
+import io.synap.server.tls.TestCertificateAuthority;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -58,19 +58,19 @@ class Http2Test {
     /** The type of the frame RST_STREAM. */
     private static final int RESET = 3;
 
-    private static final AccountLab lab = AccountLab.withAdministrator();
+    private static final AccountFixture lab = AccountFixture.withAdministrator();
     private static TlsFiles trusting = TlsFiles.NONE;
     private static String key = "";
-    private static RunningServer server;
-    private static TestAuthority authority;
-    private static Certificates certificates;
+    private static HttpServerFixture server;
+    private static TestCertificateAuthority authority;
+    private static CertificateReloader certificates;
 
     private HttpClient http;
     private int port;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
-        authority = new TestAuthority(folder);
+        authority = new TestCertificateAuthority(folder);
         authority.issue("server", Duration.ofDays(20));
         trusting = new TlsFiles(Optional.of(authority.authority()), Optional.empty());
         List<String> settings = List.of(
@@ -78,9 +78,9 @@ class Http2Test {
                 "tls.certificate=" + authority.file("server.crt"),
                 "tls.key=" + authority.file("server.key"));
         certificates =
-                Certificates.load(SynapConfig.load(null, Map.of(), settings).tls());
-        server = new RunningServer(certificates, new AccessControl(lab.accounts, List.of()));
-        key = "Bearer " + lab.key(AccountLab.granted("*"), 0);
+                CertificateReloader.load(SynapConfig.load(null, Map.of(), settings).tls());
+        server = new HttpServerFixture(certificates, new AccessControl(lab.accounts, List.of()));
+        key = "Bearer " + lab.key(AccountFixture.granted("*"), 0);
     }
 
     @AfterAll
@@ -156,12 +156,12 @@ class Http2Test {
 
     @Test
     void aBodyThatDoesNotArriveEndsOnlyItsRequest() {
-        Attempts.untilOnePasses(_ -> assertLongPollOutlivesBothTimeouts());
+        TimingRetries.untilOnePasses(_ -> assertLongPollOutlivesBothTimeouts());
     }
 
     private void assertLongPollOutlivesBothTimeouts() {
-        HttpLimits limits = RunningServer.timeouts(700, 1_000);
-        try (RunningServer hasty = new RunningServer(limits, certificates, AccessControl.OPEN);
+        HttpLimits limits = HttpServerFixture.timeouts(700, 1_000);
+        try (HttpServerFixture hasty = new HttpServerFixture(limits, certificates, AccessControl.OPEN);
                 SubmissionPublisher<ByteBuffer> body = new SubmissionPublisher<>()) {
             port = hasty.port();
             // The timeout applies to every request with a body.
@@ -196,7 +196,7 @@ class Http2Test {
 
     @Test
     void aRequestEndsWithThePermissionsOfItsUser() {
-        lab.user("zoe", Grant.of("queue", List.of("read")));
+        lab.user("zoe", PermissionGrant.of("queue", List.of("read")));
         CompletableFuture<HttpResponse<String>> others = begin(request("POST", RECEIVE, key, WAIT));
         CompletableFuture<HttpResponse<String>> own = begin(request("POST", RECEIVE, basic("zoe"), WAIT));
         server.awaitWaiters(2);
@@ -211,7 +211,7 @@ class Http2Test {
     }
 
     private static String basic(String user) {
-        byte[] pair = (user + ":" + AccountLab.PASSWORD).getBytes(StandardCharsets.UTF_8);
+        byte[] pair = (user + ":" + AccountFixture.PASSWORD).getBytes(StandardCharsets.UTF_8);
         return "Basic " + Base64.getEncoder().encodeToString(pair);
     }
 
@@ -255,8 +255,8 @@ class Http2Test {
     @Test
     void aClientThatSendsNoRequestIsDisconnected() throws IOException {
         byte[] settings = {0, 0, 0, 4, 0, 0, 0, 0, 0};
-        HttpLimits limits = RunningServer.timeouts(700, RunningServer.NEVER_MILLIS);
-        try (RunningServer hasty = new RunningServer(limits, certificates, AccessControl.OPEN);
+        HttpLimits limits = HttpServerFixture.timeouts(700, HttpServerFixture.NEVER_MILLIS);
+        try (HttpServerFixture hasty = new HttpServerFixture(limits, certificates, AccessControl.OPEN);
                 SSLSocket silent = openInTime(hasty.port());
                 SSLSocket idle = openInTime(hasty.port())) {
             // A second write would fail if the limit has passed already.
@@ -275,7 +275,7 @@ class Http2Test {
     @Test
     void aReplyThatTheClientDoesNotReadIsDiscarded() throws IOException {
         HttpLimits hasty = new HttpLimits(65_536, 65_536, 64, 16_384, 65_536, 10_000, 60_000, 500, 0);
-        try (RunningServer impatient = new RunningServer(hasty, certificates, AccessControl.OPEN);
+        try (HttpServerFixture impatient = new HttpServerFixture(hasty, certificates, AccessControl.OPEN);
                 SSLSocket socket = open(impatient.port())) {
             OutputStream out = socket.getOutputStream();
             out.write(PREFACE);

@@ -26,11 +26,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class HttpConnectionsTest {
     private static final String CLOSE = "Connection: close\r\n";
 
-    private RunningServer server;
+    private HttpServerFixture server;
 
     @BeforeAll
     void start() {
-        server = RunningServer.ofMajority();
+        server = HttpServerFixture.ofMajority();
         assertThat(server.send("PUT /api/v1/kv/small", "m").statusCode()).isEqualTo(201);
         assertThat(server.send("PUT /api/v1/kv/large", "l".repeat(500_000)).statusCode())
                 .isEqualTo(201);
@@ -56,7 +56,7 @@ final class HttpConnectionsTest {
 
     @Test
     void requestsWaitWhileTheClientReadsNoReplies() throws IOException {
-        try (RunningServer single = new RunningServer();
+        try (HttpServerFixture single = new HttpServerFixture();
                 Socket socket = single.connect()) {
             assertThat(single.send("PUT /api/v1/kv/medium", "m".repeat(15_000)).statusCode())
                     .isEqualTo(201);
@@ -78,7 +78,7 @@ final class HttpConnectionsTest {
     }
 
     /** How many requests of this client the server has read. */
-    private static long requestsOf(Socket client, RunningServer at) {
+    private static long requestsOf(Socket client, HttpServerFixture at) {
         Matcher listed = Pattern.compile(":" + client.getLocalPort() + "'[^}]*'requests':(\\d+)")
                 .matcher(at.ask("GET /api/v1/clients", ""));
         return listed.find() ? Long.parseLong(listed.group(1)) : 0;

@@ -78,7 +78,7 @@ final class HttpFuzzTest {
     @Test
     void nonsenseIsRefusedAndTheServerLivesOn() throws IOException {
         Random random = new Random(SEED);
-        try (RunningServer server = new RunningServer()) {
+        try (HttpServerFixture server = new HttpServerFixture()) {
             for (int i = 0; i < 1500; i++) {
                 String request = request(random);
                 String answer = ask(server, request);
@@ -92,7 +92,7 @@ final class HttpFuzzTest {
         }
     }
 
-    private static String ask(RunningServer server, String request) throws IOException {
+    private static String ask(HttpServerFixture server, String request) throws IOException {
         try (Socket socket = server.connect()) {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
             socket.shutdownOutput();

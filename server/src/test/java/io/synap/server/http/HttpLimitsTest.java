@@ -3,7 +3,7 @@ package io.synap.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.node.RequestMemory;
+import io.synap.server.node.RequestHeapBudget;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -25,11 +25,11 @@ import org.junit.jupiter.api.Timeout;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class HttpLimitsTest {
     private static final int MIB = 1024 * 1024;
-    private RunningServer server;
+    private HttpServerFixture server;
 
     @BeforeAll
     void start() {
-        server = new RunningServer();
+        server = new HttpServerFixture();
     }
 
     @AfterAll
@@ -42,19 +42,19 @@ final class HttpLimitsTest {
         assertThat(server.send("PUT /api/v1/kv/wide", "w".repeat(16_000)).statusCode())
                 .isEqualTo(201);
         String keys = "{\"keys\":[" + "\"wide\",".repeat(20) + "\"wide\"]}";
-        long before = ReplyWriter.UNREAD.taken();
+        long before = HttpResponseWriter.UNREAD.taken();
         long others = 1L << 50;
-        ReplyWriter.UNREAD.changed(others);
+        HttpResponseWriter.UNREAD.changed(others);
         try {
             assertThat(server.ask("POST /api/v1/kv/mget", keys))
                     .startsWith("503")
                     .contains("OVERLOADED");
             assertThat(server.send("GET /api/v1/kv/wide", "").statusCode()).isEqualTo(200);
         } finally {
-            ReplyWriter.UNREAD.changed(-others);
+            HttpResponseWriter.UNREAD.changed(-others);
         }
         assertThat(server.send("POST /api/v1/kv/mget", keys).body()).hasSizeGreaterThan(21 * 16_000);
-        Eventually.until(() -> ReplyWriter.UNREAD.taken() <= before);
+        Eventually.until(() -> HttpResponseWriter.UNREAD.taken() <= before);
     }
 
     @Test
@@ -63,7 +63,7 @@ final class HttpLimitsTest {
                 .isEqualTo(201);
         HttpResponse<byte[]> over = server.send("PUT /api/v1/kv/big", new byte[MIB + 1]);
         assertThat(over.statusCode()).isEqualTo(413);
-        assertThat(RunningServer.text(over)).contains("BODY_TOO_LARGE").contains("1048576");
+        assertThat(HttpServerFixture.text(over)).contains("BODY_TOO_LARGE").contains("1048576");
     }
 
     @Test
@@ -134,7 +134,7 @@ final class HttpLimitsTest {
 
     @Test
     void headersThatDripInAreCutOff() throws IOException {
-        try (RunningServer hasty = new RunningServer(RunningServer.timeouts(100, RunningServer.NEVER_MILLIS));
+        try (HttpServerFixture hasty = new HttpServerFixture(HttpServerFixture.timeouts(100, HttpServerFixture.NEVER_MILLIS));
                 Socket socket = hasty.connect()) {
             OutputStream out = socket.getOutputStream();
             out.write("GET /health HTTP/1.1\r\nHost: local".getBytes(StandardCharsets.US_ASCII));
@@ -145,7 +145,7 @@ final class HttpLimitsTest {
     @Test
     void aBodyThatDoesNotComeIsToldSoAndCutOff() throws IOException {
         String head = "PUT /api/v1/kv/x-never HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\nabc";
-        try (RunningServer hasty = new RunningServer(RunningServer.timeouts(RunningServer.NEVER_MILLIS, 100))) {
+        try (HttpServerFixture hasty = new HttpServerFixture(HttpServerFixture.timeouts(HttpServerFixture.NEVER_MILLIS, 100))) {
             assertThat(hasty.exchange(head)).startsWith("HTTP/1.1 408").contains("REQUEST_TIMEOUT");
             assertThat(hasty.send("GET /api/v1/kv/x-never", "").statusCode()).isEqualTo(404);
         }
@@ -155,21 +155,21 @@ final class HttpLimitsTest {
     void aBodyThatNoHeapHoldsIsRefusedForGood() throws IOException {
         HttpLimits limits =
                 new HttpLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, 10, 4096, 4096, 10_000, 500, 10_000, 0);
-        try (RunningServer large = new RunningServer(limits)) {
+        try (HttpServerFixture large = new HttpServerFixture(limits)) {
             assertThat(large.exchange("PUT /api/v1/kv/x HTTP/1.1\r\nHost: localhost\r\nContent-Length: "
-                            + (RequestMemory.OF_PROCESS.bytesMax() + 1) + "\r\n\r\n"))
+                            + (RequestHeapBudget.OF_PROCESS.bytesMax() + 1) + "\r\n\r\n"))
                     .startsWith("HTTP/1.1 413")
                     .contains("-Xmx");
         }
     }
 
     @Test
-    void bodiesThatAreOnlyAnnouncedTakeNoRoomFromOthers() throws IOException {
+    void bodiesThatAreOnlyAnnouncedTakeNoMemoryFromOthers() throws IOException {
         HttpLimits limits = new HttpLimits(MIB, MIB, 10, 4096, 4096, 10_000, 10_000, 10_000, 0);
         String head = "PUT /api/v1/kv/x HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: " + MIB
                 + "\r\n\r\n";
         List<Socket> open = new ArrayList<>();
-        try (RunningServer small = new RunningServer(limits)) {
+        try (HttpServerFixture small = new HttpServerFixture(limits)) {
             for (int i = 0; i < 5; i++) {
                 Socket socket = small.connect();
                 open.add(socket);
@@ -189,7 +189,7 @@ final class HttpLimitsTest {
     void connectionsOverTheLimitAreToldSo() throws IOException {
         HttpLimits few = new HttpLimits(1024, MIB, 2, 4096, 4096, 10_000, 10_000, 10_000, 0);
         List<Socket> open = new ArrayList<>();
-        try (RunningServer small = new RunningServer(few)) {
+        try (HttpServerFixture small = new HttpServerFixture(few)) {
             for (int i = 0; i < 3; i++) {
                 open.add(small.connect());
             }
@@ -226,19 +226,19 @@ final class HttpLimitsTest {
                     .isIn(200, 201);
             assertThat(server.send("GET /api/v1/kv/large?raw", "").body()).isEqualTo(value);
             boolean isText = Arrays.equals(value, text);
-            String json = RunningServer.text(server.send("GET /api/v1/kv/large", ""));
-            var tree = io.synap.server.value.JsonInput.read(json.getBytes(StandardCharsets.UTF_8));
+            String json = HttpServerFixture.text(server.send("GET /api/v1/kv/large", ""));
+            var tree = io.synap.server.value.BoundedJsonParser.read(json.getBytes(StandardCharsets.UTF_8));
             assertThat(valueOf(tree, isText)).isEqualTo(value);
             assertThat(tree.get("ttl_ms").isNumber()).isTrue();
             assertThat(tree.get("version").isNumber()).isTrue();
-            var envelope = io.synap.server.value.JsonInput.read(
+            var envelope = io.synap.server.value.BoundedJsonParser.read(
                     server.send("POST /api/v1/command", "{\"command\":\"kv.get\",\"payload\":{\"key\":\"large\"}}")
                             .body());
             var payload = envelope.get("payload");
             assertThat(isText ? payload.textValue().getBytes(StandardCharsets.UTF_8) : valueOf(payload, false))
                     .isEqualTo(value);
             assertThat(envelope.get("success").booleanValue()).isTrue();
-            String octets = RunningServer.text(server.send("GET /kv/get/large?type=bytes", ""));
+            String octets = HttpServerFixture.text(server.send("GET /kv/get/large?type=bytes", ""));
             String expected = Arrays.toString(unsigned(value)).replace(" ", "");
             assertThat(octets.equals(expected)).isTrue();
         }
@@ -251,7 +251,7 @@ final class HttpLimitsTest {
         String text = "x\u00e9".repeat(200_000);
         assertThat(server.ask("PUT /api/v1/kv/aside", "{'value':'" + text + "'}"))
                 .startsWith("201");
-        assertThat(RunningServer.text(server.send("GET /api/v1/kv/aside?raw", ""))
+        assertThat(HttpServerFixture.text(server.send("GET /api/v1/kv/aside?raw", ""))
                         .equals(text))
                 .isTrue();
         assertThat(server.ask("PUT /api/v1/kv/aside", "{'value':'" + text))

@@ -3,7 +3,7 @@ package io.synap.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.synap.server.call.system.Admin;
+import io.synap.server.call.system.ServerAdmin;
 import java.net.Socket;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -25,11 +25,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What HTTP itself asks for: methods, entity tags, conditions, request ids, problems. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class HttpSemanticsTest {
-    private RunningServer server;
+    private HttpServerFixture server;
 
     @BeforeAll
     void start() {
-        server = new RunningServer();
+        server = new HttpServerFixture();
     }
 
     @AfterAll
@@ -96,7 +96,7 @@ final class HttpSemanticsTest {
         assertThat(server.send("GET /api/v1/kv/m", "", "if-match", tag, "if-none-match", tag)
                         .statusCode())
                 .isEqualTo(304);
-        assertThat(RunningServer.text(server.send("GET /api/v1/kv/m?raw", ""))).isEqualTo("one");
+        assertThat(HttpServerFixture.text(server.send("GET /api/v1/kv/m?raw", ""))).isEqualTo("one");
         assertThat(status("PUT /api/v1/kv/m", "if-match", "\"0\", " + tag)).isEqualTo(200);
     }
 
@@ -182,7 +182,7 @@ final class HttpSemanticsTest {
             assertThat(both.statusCode()).as(option).isEqualTo(400);
         }
         assertThat(status("PUT /api/v1/kv/p-no?ttl=5&ttl=6")).isEqualTo(400);
-        assertThat(RunningServer.text(server.send("GET /api/v1/kv/p?raw", ""))).isEqualTo("1");
+        assertThat(HttpServerFixture.text(server.send("GET /api/v1/kv/p?raw", ""))).isEqualTo("1");
         assertThat(server.send("GET /api/v1/kv/p-no", "").statusCode()).isEqualTo(404);
     }
 
@@ -191,13 +191,13 @@ final class HttpSemanticsTest {
         byte[] latin = "{\"keys\":[\"\u00e4\"]}".getBytes(StandardCharsets.ISO_8859_1);
         HttpResponse<byte[]> wrong = server.send("POST /api/v1/kv/mget", latin);
         assertThat(wrong.statusCode()).isEqualTo(400);
-        assertThat(RunningServer.text(wrong)).contains("MALFORMED").contains("UTF-8");
+        assertThat(HttpServerFixture.text(wrong)).contains("MALFORMED").contains("UTF-8");
         assertThat(server.send("POST /api/v1/kv/mget", "{\"keys\":[\"\ufffd\"]}")
                         .statusCode())
                 .isEqualTo(200);
         server.send("PUT /api/v1/kv/\u20ac", "wide");
         byte[] wide = "{\"keys\":[\"\u20ac\"]}".getBytes(StandardCharsets.UTF_16BE);
-        assertThat(RunningServer.text(server.send("POST /api/v1/kv/mget", wide)))
+        assertThat(HttpServerFixture.text(server.send("POST /api/v1/kv/mget", wide)))
                 .contains("\"wide\"");
         assertThat(status("POST /api/v1/kv/mget", "content-type", "application/json; charset=utf-16"))
                 .isEqualTo(415);
@@ -256,14 +256,14 @@ final class HttpSemanticsTest {
                 one.get();
             }
         }
-        assertThat(RunningServer.text(server.send("GET /api/v1/kv/cas?raw", "")))
+        assertThat(HttpServerFixture.text(server.send("GET /api/v1/kv/cas?raw", "")))
                 .isEqualTo(Integer.toString(writers * each));
     }
 
     private void addOneTimes(int times) {
         for (int done = 0; done < times; ) {
             HttpResponse<byte[]> seen = server.send("GET /api/v1/kv/cas?raw", "");
-            int next = Integer.parseInt(RunningServer.text(seen)) + 1;
+            int next = Integer.parseInt(HttpServerFixture.text(seen)) + 1;
             HttpResponse<byte[]> written =
                     server.send("PUT /api/v1/kv/cas", Integer.toString(next), "if-match", header(seen, "etag"));
             assertThat(written.statusCode()).isIn(200, 412);
@@ -301,7 +301,7 @@ final class HttpSemanticsTest {
         assertThat(header(response, "content-type")).isEqualTo("application/problem+json");
         assertThat(header(response, "x-request-id")).isEqualTo("trace:42/a");
         assertThat(header(response, "x-content-type-options")).isEqualTo("nosniff");
-        assertThat(RunningServer.shown(RunningServer.text(response)))
+        assertThat(HttpServerFixture.shown(HttpServerFixture.text(response)))
                 .isEqualTo("{'type':'urn:synap:error:KEY_NOT_FOUND','title':'no such key','status':404,"
                         + "'detail':'no such key','code':'KEY_NOT_FOUND','request_id':'trace:42/a',"
                         + "'retry_is_safe':false}");
@@ -341,16 +341,16 @@ final class HttpSemanticsTest {
                 .isEqualTo("200 {'status':'healthy','service':'synap','version':'1.2.3','uptime_ms':5,'ready':true}");
         assertThat(server.ask("GET /health/live", "")).isEqualTo("200 {'status':'live'}");
         assertThat(server.ask("GET /api/v1/health/ready", "")).isEqualTo("200 {'status':'ready'}");
-        server.admin.readiness = new Admin.Readiness(false, "loading");
+        server.admin.readiness = new ServerAdmin.Readiness(false, "loading");
         assertThat(server.ask("GET /health/ready", "")).isEqualTo("503 {'status':'not ready','reason':'loading'}");
         assertThat(server.ask("GET /ready", "")).startsWith("503");
-        server.admin.readiness = Admin.Readiness.READY;
+        server.admin.readiness = ServerAdmin.Readiness.READY;
         assertThat(server.ask("GET /info?section=server", ""))
                 .startsWith("200 {'server':{")
                 .contains("'threads':2");
         assertThat(server.ask("GET /info?section=none", "")).startsWith("400");
         HttpResponse<byte[]> metrics = server.send("GET /metrics", "");
-        assertThat(RunningServer.text(metrics)).isEqualTo("# TYPE up gauge\nup 1\n");
+        assertThat(HttpServerFixture.text(metrics)).isEqualTo("# TYPE up gauge\nup 1\n");
         assertThat(header(metrics, "content-type")).startsWith("text/plain; version=0.0.4");
     }
 }

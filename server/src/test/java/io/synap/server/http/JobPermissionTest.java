@@ -2,9 +2,9 @@ package io.synap.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.account.AccountLab;
+import io.synap.server.account.AccountFixture;
 import io.synap.server.command.AccessControl;
-import io.synap.server.security.Grant;
+import io.synap.server.security.PermissionGrant;
 import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Map;
@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 
 /** The rights on a type of job are those on its queue. Jobs that make the server act need more. */
 class JobPermissionTest {
-    private static final AccountLab lab = AccountLab.withAdministrator();
-    private static final RunningServer server = new RunningServer(new AccessControl(lab.accounts, List.of()));
+    private static final AccountFixture lab = AccountFixture.withAdministrator();
+    private static final HttpServerFixture server = new HttpServerFixture(new AccessControl(lab.accounts, List.of()));
 
     @AfterAll
     static void stop() {
@@ -23,13 +23,13 @@ class JobPermissionTest {
     }
 
     private static String key(String type, String... actions) {
-        return lab.key(List.of(Grant.of("queue:{logs}:jobs:" + type, List.of(actions))), 0);
+        return lab.key(List.of(PermissionGrant.of("queue:{logs}:jobs:" + type, List.of(actions))), 0);
     }
 
     private static String ask(String key, String line, String body) {
         HttpResponse<byte[]> answer =
                 server.send(line.replace(" /", " /api/v1/"), body.replace('\'', '"'), "authorization", "Bearer " + key);
-        return answer.statusCode() + " " + RunningServer.text(answer);
+        return answer.statusCode() + " " + HttpServerFixture.text(answer);
     }
 
     @Test
@@ -114,7 +114,7 @@ class JobPermissionTest {
         }
         assertThat(ask(operator, "POST /jobs/schedules", "{'id':'s','type':'CLEANUP_LOGS','cron':'@daily'}"))
                 .startsWith("403");
-        assertThat(ask(lab.key(List.of(Grant.of("*", List.of("*"))), 0), "POST /jobs/HEALTH_CHECK/run", "{}"))
+        assertThat(ask(lab.key(List.of(PermissionGrant.of("*", List.of("*"))), 0), "POST /jobs/HEALTH_CHECK/run", "{}"))
                 .startsWith("202");
     }
 }

@@ -7,7 +7,7 @@ import io.synap.protocol.operation.CollectionOperation;
 import io.synap.protocol.operation.CollectionVerb;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.ValueType;
-import io.synap.server.node.Access;
+import io.synap.server.node.ShardAccessor;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,11 +21,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** REST over a real socket; transcripts have ' for " and # for what varies. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class KvRestTest {
-    private RunningServer server;
+    private HttpServerFixture server;
 
     @BeforeAll
     void start() {
-        server = new RunningServer();
+        server = new HttpServerFixture();
     }
 
     @AfterAll
@@ -53,12 +53,12 @@ final class KvRestTest {
 
     @Test
     void aCollectionHasNoValueButCanBeReplacedByOne() {
-        Access access = server.node().newAccess();
+        ShardAccessor access = server.node().newAccess();
         long push = access.scratch(100);
         List<CollectionOperation.Item> items = List.of(new CollectionOperation.Member(Bytes.utf8("item")));
         OperationCodec.encode(
                 new CollectionOperation(CollectionVerb.PUT, ValueType.LIST, Bytes.utf8("~list"), 0, 0, 0, items), push);
-        access.write(push, Access.noSink());
+        access.write(push, ShardAccessor.noSink());
 
         talk("""
             GET  /api/v1/kv/~list                          -> 409 WRONG_TYPE
@@ -223,7 +223,7 @@ final class KvRestTest {
     @Test
     void jsonBodiesCanBeKeptAsTheyAre() {
         server.send("PUT /api/v1/kv/doc?raw=true", "{\"a\": 1}", "content-type", "application/json");
-        assertThat(RunningServer.text(server.send("GET /api/v1/kv/doc?raw", "")))
+        assertThat(HttpServerFixture.text(server.send("GET /api/v1/kv/doc?raw", "")))
                 .isEqualTo("{\"a\": 1}");
     }
 

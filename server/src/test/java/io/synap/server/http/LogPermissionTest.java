@@ -3,12 +3,12 @@ package io.synap.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.account.AccountLab;
+import io.synap.server.account.AccountFixture;
 import io.synap.server.command.AccessControl;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandSpec;
-import io.synap.server.command.Family;
-import io.synap.server.security.Grant;
+import io.synap.server.command.CommandFamily;
+import io.synap.server.security.PermissionGrant;
 import io.synap.server.security.Permission;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -26,20 +26,20 @@ import org.junit.jupiter.api.Test;
 
 /** A grant on one project gives nothing of another. */
 class LogPermissionTest {
-    private static final AccountLab lab = AccountLab.withAdministrator();
-    private static final List<Route> ROUTES = TestRoutes.all().stream()
-            .filter(route -> CommandCatalogue.get(route.command()).family() == Family.LOGS)
+    private static final AccountFixture lab = AccountFixture.withAdministrator();
+    private static final List<HttpRoute> ROUTES = TestRoutes.all().stream()
+            .filter(route -> CommandCatalogue.get(route.command()).family() == CommandFamily.LOGS)
             .toList();
 
     private static String everything = "";
     private static String mine = "";
-    private static RunningServer server;
+    private static HttpServerFixture server;
 
     @BeforeAll
     static void start() {
         everything = key("logs", "*");
         mine = key("logs:mine", "*");
-        server = new RunningServer(new AccessControl(lab.accounts, List.of()));
+        server = new HttpServerFixture(new AccessControl(lab.accounts, List.of()));
         for (String project : List.of("mine", "secret")) {
             assertThat(ask(everything, "POST /api/v1/projects", "{\"id\":\"" + project + "\"}"))
                     .startsWith("201");
@@ -55,7 +55,7 @@ class LogPermissionTest {
     }
 
     private static String key(String resource, String... actions) {
-        return lab.key(List.of(Grant.of(resource, List.of(actions))), 0);
+        return lab.key(List.of(PermissionGrant.of(resource, List.of(actions))), 0);
     }
 
     private static String ask(String key, String line, String body, String... headers) {
@@ -64,16 +64,16 @@ class LogPermissionTest {
                 body,
                 Stream.concat(Stream.of("authorization", "Bearer " + key), Stream.of(headers))
                         .toArray(String[]::new));
-        return answer.statusCode() + " " + RunningServer.text(answer);
+        return answer.statusCode() + " " + HttpServerFixture.text(answer);
     }
 
-    private static String ask(String key, Route route, String project) {
+    private static String ask(String key, HttpRoute route, String project) {
         String path = route.template().replace("{project}", project).replaceAll("\\{\\w+}", "x");
-        return ask(key, route.method() + " " + path, route.body() == Route.Body.NONE ? "" : "{}");
+        return ask(key, route.method() + " " + path, route.body() == HttpRoute.Body.NONE ? "" : "{}");
     }
 
-    private static List<Route> routesOfProjects() {
-        List<Route> routes = ROUTES.stream()
+    private static List<HttpRoute> routesOfProjects() {
+        List<HttpRoute> routes = ROUTES.stream()
                 .filter(route -> route.template().contains("{project}"))
                 .toList();
         assertThat(routes).hasSizeGreaterThan(20);
@@ -82,7 +82,7 @@ class LogPermissionTest {
 
     @Test
     void anotherProjectIsRefusedWhetherItExistsOrNot() {
-        for (Route route : routesOfProjects()) {
+        for (HttpRoute route : routesOfProjects()) {
             for (String project : List.of("secret", "absent")) {
                 assertThat(ask(mine, route, project))
                         .as(route.method() + " " + route.template())
@@ -100,8 +100,8 @@ class LogPermissionTest {
                     .toArray(String[]::new);
             // With the action on some project, the check of the name decides.
             String key =
-                    lab.key(List.of(Grant.of("logs:mine", List.of(others)), Grant.of("logs:third", List.of("*"))), 0);
-            for (Route route : routesOfProjects()) {
+                    lab.key(List.of(PermissionGrant.of("logs:mine", List.of(others)), PermissionGrant.of("logs:third", List.of("*"))), 0);
+            for (HttpRoute route : routesOfProjects()) {
                 CommandSpec spec = CommandCatalogue.get(route.command());
                 if (spec.permission() == missing) {
                     assertThat(ask(key, route, "mine")).as(spec.name()).contains(missing.text() + " on logs:mine");
@@ -112,12 +112,12 @@ class LogPermissionTest {
 
     @Test
     void aShipperCannotNameAnotherProject() {
-        List<Route> shippers = ROUTES.stream()
+        List<HttpRoute> shippers = ROUTES.stream()
                 .filter(route ->
-                        route.body() == Route.Body.BYTES && !route.template().contains("{"))
+                        route.body() == HttpRoute.Body.BYTES && !route.template().contains("{"))
                 .toList();
         assertThat(shippers).hasSizeGreaterThan(3);
-        for (Route route : shippers) {
+        for (HttpRoute route : shippers) {
             String line = "POST " + route.template();
             assertThat(ask(mine, line, "{}")).as(line).startsWith("403");
             assertThat(ask(mine, line, "{}", "x-scope-orgid", "secret"))
@@ -192,7 +192,7 @@ class LogPermissionTest {
 
         String reader = lab.key(
                 Stream.of("logs:mine", "stream:mine", "queue:mine")
-                        .map(resource -> Grant.of(resource, List.of("read")))
+                        .map(resource -> PermissionGrant.of(resource, List.of("read")))
                         .toList(),
                 0);
         assertThat(ask(reader, trace + "&limit=1", ""))
@@ -220,7 +220,7 @@ class LogPermissionTest {
             }
         }
         assertThat(ask(mine, "GET /api/v1/logs/stream?project=secret", "")).contains("read on logs:secret");
-        try (SocketClient socket = SocketClient.open(server, "/ws", "Authorization: Bearer " + mine)) {
+        try (RawWebSocketClient socket = RawWebSocketClient.open(server, "/ws", "Authorization: Bearer " + mine)) {
             assertThat(socket.ask("monitor.subscribe", "{'endpoint__startswith':'/of-'}"))
                     .contains("'success':true");
             for (int count = 1; count < 4; count++) {
@@ -265,7 +265,7 @@ class LogPermissionTest {
         String create = "POST /api/v1/projects/mine/alerts/channels";
         String channel = "{\"id\":\"ops\",\"type\":\"room\",\"room\":\"told\"}";
         Function<String, String> withRoom = actions -> lab.key(
-                List.of(Grant.of("logs:mine", List.of("*")), Grant.of("stream:told", List.of(actions.split(" ", -1)))),
+                List.of(PermissionGrant.of("logs:mine", List.of("*")), PermissionGrant.of("stream:told", List.of(actions.split(" ", -1)))),
                 0);
 
         assertThat(ask(withRoom.apply("read"), create, channel)).contains("write on stream:told");
@@ -303,7 +303,7 @@ class LogPermissionTest {
 
     @Test
     void aSubscriptionNeedsItsProject() throws IOException {
-        try (SocketClient socket = SocketClient.open(server, "/ws", "Authorization: Bearer " + mine)) {
+        try (RawWebSocketClient socket = RawWebSocketClient.open(server, "/ws", "Authorization: Bearer " + mine)) {
             assertThat(socket.ask("logs.subscribe", "{'project':'secret'}")).contains("read on logs:secret");
             assertThat(socket.ask("logs.subscribe", "{'project':'mine'}")).contains("'success':true");
         }
@@ -311,7 +311,7 @@ class LogPermissionTest {
 
     @Test
     void anAnalysisOfARoomNeedsThatRoom() {
-        String rooms = lab.key(List.of(Grant.of("logs:mine", List.of("*")), Grant.of("stream", List.of("*"))), 0);
+        String rooms = lab.key(List.of(PermissionGrant.of("logs:mine", List.of("*")), PermissionGrant.of("stream", List.of("*"))), 0);
         String start = "POST /api/v1/projects/mine/analyses";
         ask(rooms, "PUT /api/v1/streams/orders", "");
 
@@ -329,7 +329,7 @@ class LogPermissionTest {
         assertThat(ask(mine, "GET /api/v1/analyses/" + hidden + "/metrics", "")).contains("read on logs:secret");
         assertThat(ask(mine, "GET /api/v1/analyses/stream?analysis_id=" + hidden, ""))
                 .startsWith("403");
-        try (SocketClient socket = SocketClient.open(server, "/ws/analysis", "Authorization: Bearer " + mine)) {
+        try (RawWebSocketClient socket = RawWebSocketClient.open(server, "/ws/analysis", "Authorization: Bearer " + mine)) {
             String later = ask(mine, "POST /api/v1/projects/mine/analyses", "{\"refresh\":true}")
                     .replaceFirst(".*?\"id\":\"([^\"]+).*", "$1");
             for (String next = socket.readText(); !next.contains(later); next = socket.readText()) {
@@ -341,8 +341,8 @@ class LogPermissionTest {
     @Test
     void aTailOfLokiNeedsTheProjectOfItsHeader() throws IOException {
         String path = "/loki/api/v1/tail?query=%7Bsource%3D%22http%22%7D";
-        try (SocketClient socket =
-                SocketClient.open(server, path, "Authorization: Bearer " + mine, "X-Scope-OrgID: secret")) {
+        try (RawWebSocketClient socket =
+                RawWebSocketClient.open(server, path, "Authorization: Bearer " + mine, "X-Scope-OrgID: secret")) {
             assertThat(new String(socket.read().payload(), StandardCharsets.UTF_8))
                     .contains("read on logs:secret");
         }

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import io.synap.server.Eventually;
-import io.synap.server.Ports;
+import io.synap.server.TestPorts;
 import io.synap.server.config.ConfigSource;
-import io.synap.server.http.ApiClient.Response;
-import io.synap.server.http.ApiExample.Content;
-import io.synap.server.http.ApiInputs.Request;
-import io.synap.server.lifecycle.ProgramServer;
+import io.synap.server.http.OpenApiExampleClient.Response;
+import io.synap.server.http.OpenApiExample.Content;
+import io.synap.server.http.OpenApiRequestMutator.Request;
+import io.synap.server.lifecycle.InProcessServerFixture;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
-import io.synap.server.logs.FakeProvider;
+import io.synap.server.logs.FakeAiProvider;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -78,18 +78,18 @@ final class OpenApiContractTest {
         GET /api/v1/streams/bytes/events\
         """;
 
-    private final ApiClient client = new ApiClient();
+    private final OpenApiExampleClient client = new OpenApiExampleClient();
     private final List<String> wrong = new ArrayList<>();
     private final Set<String> reported = new HashSet<>();
-    private final Set<Route> proved = new HashSet<>();
-    private final Map<String, List<ApiExample>> files = new LinkedHashMap<>();
+    private final Set<HttpRoute> proved = new HashSet<>();
+    private final Map<String, List<OpenApiExample>> files = new LinkedHashMap<>();
 
     private Path folder;
     private SynapServer server;
     private HttpServer staging;
     private String main;
-    private ApiValidator document;
-    private List<Route> routes;
+    private OpenApiValidator document;
+    private List<HttpRoute> routes;
 
     @BeforeAll
     void startAServer(@TempDir Path temporary) throws Exception {
@@ -111,20 +111,20 @@ final class OpenApiContractTest {
                 "resp.port=0",
                 "replication.port=0",
                 "persistence.dir=" + folder.resolve("data"),
-                "logs.ai.providers={local: {type: compatible, model: llama3.2, url: '" + FakeProvider.url("compatible")
+                "logs.ai.providers={local: {type: compatible, model: llama3.2, url: '" + FakeAiProvider.url("compatible")
                         + "'}}");
         server = SynapServer.start(new ConfigSource(config, Map.of(), settings).load());
         main = TestServer.httpAddress(server);
-        document = new ApiValidator(get(main, "/openapi.json"));
+        document = new OpenApiValidator(get(main, "/openapi.json"));
         routes = document.routes();
-        for (String file : ApiExample.FILES) {
+        for (String file : OpenApiExample.FILES) {
             files.put(
-                    file, ApiSection.read(file).stream().flatMap(this::examples).toList());
+                    file, OpenApiTextSection.read(file).stream().flatMap(this::examples).toList());
         }
     }
 
-    private Stream<ApiExample> examples(ApiSection section) {
-        List<ApiExample> examples = ApiExample.of(section, routes);
+    private Stream<OpenApiExample> examples(OpenApiTextSection section) {
+        List<OpenApiExample> examples = OpenApiExample.of(section, routes);
         assertThat(examples)
                 .as("examples of %s that have a route", section.heading())
                 .hasSize(section.lines().size() / 2);
@@ -140,8 +140,8 @@ final class OpenApiContractTest {
                 .toList();
     }
 
-    private ProgramServer start(String name, String... more) throws IOException {
-        return new ProgramServer(
+    private InProcessServerFixture start(String name, String... more) throws IOException {
+        return new InProcessServerFixture(
                 Files.createTempDirectory(folder, name), settings(more).toArray(String[]::new));
     }
 
@@ -165,7 +165,7 @@ final class OpenApiContractTest {
     void theDocumentIsValidAndItsExamplesMatchItsSchemas() {
         wrong.addAll(document.faults());
         document.withoutDescription().forEach(name -> wrong.add(name + " needs a line in openapi/fields*.txt"));
-        for (Route route : routes) {
+        for (HttpRoute route : routes) {
             JsonNode operation = document.operation(route);
             for (JsonNode media : operation.findParents("examples")) {
                 for (JsonNode example : media.get("examples")) {
@@ -192,7 +192,7 @@ final class OpenApiContractTest {
     @Order(3)
     void examplesAreTrueAndInvalidRequestsChangeNothing() throws Exception {
         try (var _ = prepare("")) {
-            for (ApiExample example : ofOneServer()) {
+            for (OpenApiExample example : ofOneServer()) {
                 prove(main, example);
             }
         }
@@ -202,13 +202,13 @@ final class OpenApiContractTest {
     @Order(4)
     void aliasesAnswerAsTheirRoutes() throws Exception {
         try (var _ = prepare("-2")) {
-            for (ApiExample example : ofOneServer()) {
+            for (OpenApiExample example : ofOneServer()) {
                 // With these tags, the routes that have aliases need the data of the others.
                 if (!example.tag().matches("Keys|Published protocol")
                         && routes.stream().noneMatch(example::hasAlias)) {
                     continue;
                 }
-                Route alias =
+                HttpRoute alias =
                         routes.stream().filter(example::hasAlias).findFirst().orElse(example.route());
                 Request request = new Request(alias, example.arguments(), example.request());
                 refuseInvalid(main, request, false);
@@ -223,7 +223,7 @@ final class OpenApiContractTest {
     void examplesOfAReplicaAreTrue() throws Exception {
         String primary = "127.0.0.1:" + get(main, "/api/v1/replication").get("port");
         client.replace("db1:15600", primary);
-        try (ProgramServer second = start("replica", "replication.follow=" + primary)) {
+        try (InProcessServerFixture second = start("replica", "replication.follow=" + primary)) {
             String replica = second.httpAddress();
             await(
                     replica,
@@ -239,8 +239,8 @@ final class OpenApiContractTest {
     @Test
     @Order(6)
     void examplesOfOneMemberAreTrue() throws Exception {
-        try (ProgramServer member = startMember("n1", "db1:15700", "db4:15700")) {
-            for (ApiExample example : file("cluster")) {
+        try (InProcessServerFixture member = startMember("n1", "db1:15700", "db4:15700")) {
+            for (OpenApiExample example : file("cluster")) {
                 send(main, KEY, request(example));
                 if (example.route().template().matches(".*/(cluster|drain|remove)")) {
                     proveOnMember(member.httpAddress(), example);
@@ -255,7 +255,7 @@ final class OpenApiContractTest {
     @Test
     @Tag("nightly")
     void examplesOfTwoGroupsAreTrue() throws Exception {
-        try (ProgramServer first = startMember("n1", "db1:15700");
+        try (InProcessServerFixture first = startMember("n1", "db1:15700");
                 var _ = startMember("m1", "db4:15700")) {
             file("cluster").forEach(example -> proveOnMember(first.httpAddress(), example));
             file("cluster").forEach(example -> tryLimits(first.httpAddress(), example));
@@ -267,7 +267,7 @@ final class OpenApiContractTest {
     void bytesThatAreNotTextHaveFieldsToo() {
         List<String> lines =
                 BYTES.lines().flatMap(line -> Stream.of("> " + line, "< 200")).toList();
-        examples(new ApiSection("", "", lines))
+        examples(new OpenApiTextSection("", "", lines))
                 .forEach(example -> expect(main, KEY, request(example), "done", got -> got.status() < 300));
     }
 
@@ -276,8 +276,8 @@ final class OpenApiContractTest {
     @Tag("ci")
     void boundariesAreAcceptedAndNoValueBreaksTheServer() throws Exception {
         client.replace("\"wait_ms\":2000", "\"wait_ms\":0");
-        Set<Route> tried = new HashSet<>();
-        for (ApiExample example : ofOneServer()) {
+        Set<HttpRoute> tried = new HashSet<>();
+        for (OpenApiExample example : ofOneServer()) {
             if (tried.add(example.route()) || example.request().text().contains("[{")) {
                 tryLimits(main, example);
             }
@@ -285,12 +285,12 @@ final class OpenApiContractTest {
         }
     }
 
-    private ProgramServer startMember(String name, String... inExamples) throws IOException {
-        String address = "127.0.0.1:" + Ports.free();
+    private InProcessServerFixture startMember(String name, String... inExamples) throws IOException {
+        String address = "127.0.0.1:" + TestPorts.free();
         for (String each : inExamples) {
             client.replace(each, address);
         }
-        ProgramServer member = start(
+        InProcessServerFixture member = start(
                 name, "cluster.enabled=true", "cluster.node=" + name, "cluster.nodes=[" + name + "@" + address + "]");
         // Only a leader answers this.
         await(member.httpAddress(), "/api/v1/kv", page -> page.has("data"));
@@ -310,19 +310,19 @@ final class OpenApiContractTest {
         return connection;
     }
 
-    private List<ApiExample> file(String name) {
+    private List<OpenApiExample> file(String name) {
         return Objects.requireNonNull(files.get("examples-" + name));
     }
 
     /** The examples that need no further server. */
-    private List<ApiExample> ofOneServer() {
+    private List<OpenApiExample> ofOneServer() {
         return files.entrySet().stream()
                 .filter(file -> !file.getKey().matches(".*(replication|cluster)"))
                 .flatMap(file -> file.getValue().stream())
                 .toList();
     }
 
-    private void prove(String address, ApiExample example) {
+    private void prove(String address, OpenApiExample example) {
         refuseInvalid(address, request(example), proved.add(example.route()));
         expect(address, KEY, request(example), "as its example", got -> {
             client.learnId(example, got);
@@ -333,7 +333,7 @@ final class OpenApiContractTest {
     }
 
     /** A status omits what a member has not reported within a second, so it is polled. */
-    private void proveOnMember(String address, ApiExample example) {
+    private void proveOnMember(String address, OpenApiExample example) {
         if (!String.valueOf(example.route().method()).equals("GET")) {
             prove(address, example);
             return;
@@ -346,7 +346,7 @@ final class OpenApiContractTest {
     }
 
     private void refuseInvalid(String address, Request valid, boolean allFields) {
-        for (Request invalid : new ApiInputs(valid, document).invalid(allFields)) {
+        for (Request invalid : new OpenApiRequestMutator(valid, document).invalid(allFields)) {
             expect(address, KEY, invalid, "refused", OpenApiContractTest::isRefused);
         }
         if (document.operation(valid.route()).get("responses").has("403")) {
@@ -354,8 +354,8 @@ final class OpenApiContractTest {
         }
     }
 
-    private void tryLimits(String address, ApiExample example) {
-        ApiInputs inputs = new ApiInputs(request(example), document);
+    private void tryLimits(String address, OpenApiExample example) {
+        OpenApiRequestMutator inputs = new OpenApiRequestMutator(request(example), document);
         for (Request boundary : inputs.boundaries()) {
             expect(
                     address,
@@ -376,7 +376,7 @@ final class OpenApiContractTest {
         return response.status() == 400 || (body.startsWith("{\"success\":false") && body.contains("INVALID_ARGUMENT"));
     }
 
-    private static Request request(ApiExample example) {
+    private static Request request(OpenApiExample example) {
         return new Request(example.route(), example.arguments(), example.request());
     }
 
@@ -413,7 +413,7 @@ final class OpenApiContractTest {
     }
 
     private JsonNode get(String address, String path) {
-        return client.send(address, KEY, new Request(Route.get(path), Map.of(), NOTHING))
+        return client.send(address, KEY, new Request(HttpRoute.get(path), Map.of(), NOTHING))
                 .body()
                 .value();
     }

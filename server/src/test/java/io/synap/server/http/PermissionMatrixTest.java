@@ -3,13 +3,13 @@ package io.synap.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.account.AccountLab;
+import io.synap.server.account.AccountFixture;
 import io.synap.server.command.AccessControl;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandFlag;
 import io.synap.server.command.CommandSpec;
-import io.synap.server.security.Grant;
-import io.synap.server.value.JsonInput;
+import io.synap.server.security.PermissionGrant;
+import io.synap.server.value.BoundedJsonParser;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -23,19 +23,19 @@ import org.junit.jupiter.api.Test;
 
 /** Every command is allowed or refused as the permissions of its client say, whatever the transport. */
 class PermissionMatrixTest {
-    private static final AccountLab lab = AccountLab.withAdministrator();
+    private static final AccountFixture lab = AccountFixture.withAdministrator();
     private static String right = "";
     private static String other = "";
     private static String expired = "";
-    private static RunningServer server;
+    private static HttpServerFixture server;
 
     @BeforeAll
     static void start() {
-        right = lab.key(AccountLab.granted("*"), 0);
-        other = lab.key(AccountLab.granted("other*"), 0);
-        expired = lab.key(AccountLab.granted("*"), 1);
+        right = lab.key(AccountFixture.granted("*"), 0);
+        other = lab.key(AccountFixture.granted("other*"), 0);
+        expired = lab.key(AccountFixture.granted("*"), 1);
         lab.clock.advance(Duration.ofSeconds(1));
-        server = new RunningServer(new AccessControl(lab.accounts, List.of()));
+        server = new HttpServerFixture(new AccessControl(lab.accounts, List.of()));
     }
 
     @AfterAll
@@ -44,15 +44,15 @@ class PermissionMatrixTest {
         lab.close();
     }
 
-    private static String code(String key, CommandScript.Call call) {
+    private static String code(String key, CommandSamples.Call call) {
         return answer(key, call).path("code").asText("");
     }
 
     private static JsonNode result(String key, String line) {
-        return answer(key, CommandScript.Call.of(line)).path("payload");
+        return answer(key, CommandSamples.Call.of(line)).path("payload");
     }
 
-    private static JsonNode answer(String key, CommandScript.Call call) {
+    private static JsonNode answer(String key, CommandSamples.Call call) {
         String body = "{\"command\":\"" + call.command() + "\",\"payload\":" + call.payload() + "}";
         byte[] answer = key.isEmpty()
                 ? server.send("POST /api/v1/command", body, "content-type", "application/json")
@@ -65,7 +65,7 @@ class PermissionMatrixTest {
                                 "authorization",
                                 "Bearer " + key)
                         .body();
-        return JsonInput.read(answer);
+        return BoundedJsonParser.read(answer);
     }
 
     private static boolean isRefusal(String code) {
@@ -80,8 +80,8 @@ class PermissionMatrixTest {
     @Test
     void commandsFollowTheGrantsOfTheClient() {
         List<String> wrong = new ArrayList<>();
-        for (String line : CommandScript.lines()) {
-            CommandScript.Call call = CommandScript.Call.of(line);
+        for (String line : CommandSamples.lines()) {
+            CommandSamples.Call call = CommandSamples.Call.of(line);
             CommandSpec spec = CommandCatalogue.find(call.command());
             if (spec == null || spec.has(CommandFlag.NO_AUTH)) {
                 continue;
@@ -111,7 +111,7 @@ class PermissionMatrixTest {
         result(right, "group.create {'group_id':'secret8','room':'other8'}");
 
         for (String request : List.of("GET ", "DELETE ", "PUT ")) {
-            String answer = RunningServer.text(server.send(
+            String answer = HttpServerFixture.text(server.send(
                     request + "/api/v1/streams/other8/groups/secret8",
                     request.equals("PUT ") ? "{\"type\":\"exclusive\"}" : "",
                     "content-type",
@@ -134,15 +134,15 @@ class PermissionMatrixTest {
                 "transaction.run {'commands':[" + own + ",{'command':'kv.mset','payload':{'pairs':[['secret12',1]]}}]}",
                 "transaction.run {'commands':[" + own
                         + ",{'command':'redis.call','payload':{'args':['GET','secret12']}}]}")) {
-            assertThat(code(other, CommandScript.Call.of(line))).as(line).isEqualTo("NO_PERMISSION");
+            assertThat(code(other, CommandSamples.Call.of(line))).as(line).isEqualTo("NO_PERMISSION");
         }
         assertThat(result(other, "kv.exists {'key':'other12'}").path("exists").asBoolean())
                 .isFalse();
-        assertThat(code(other, CommandScript.Call.of("transaction.multi {'client_id':'c12'}")))
+        assertThat(code(other, CommandSamples.Call.of("transaction.multi {'client_id':'c12'}")))
                 .isEmpty();
-        assertThat(code(right, CommandScript.Call.of("transaction.discard {'client_id':'c12'}")))
+        assertThat(code(right, CommandSamples.Call.of("transaction.discard {'client_id':'c12'}")))
                 .isEqualTo("INVALID_ARGUMENT");
-        assertThat(code(other, CommandScript.Call.of("transaction.discard {'client_id':'c12'}")))
+        assertThat(code(other, CommandSamples.Call.of("transaction.discard {'client_id':'c12'}")))
                 .isEmpty();
     }
 
@@ -150,11 +150,11 @@ class PermissionMatrixTest {
     void aGrantOnTheServerTakesNoPattern() {
         String create = "auth.token {'username':'visitor','permissions':[{'resource':'admin:mine*','actions':['*']}]}";
 
-        assertThat(answer(right, CommandScript.Call.of(create)).path("error").asText())
+        assertThat(answer(right, CommandSamples.Call.of(create)).path("error").asText())
                 .contains("takes no pattern");
         // An application can still sign a token with such a grant.
-        String signed = lab.key(List.of(Grant.of("admin:mine*", List.of("*"))), 0);
-        assertThat(code(signed, CommandScript.Call.of("user.list {}"))).isEqualTo("NO_PERMISSION");
+        String signed = lab.key(List.of(PermissionGrant.of("admin:mine*", List.of("*"))), 0);
+        assertThat(code(signed, CommandSamples.Call.of("user.list {}"))).isEqualTo("NO_PERMISSION");
         assertThat(CommandCatalogue.ALL)
                 .filteredOn(spec -> spec.admits(lab.accounts.bearer(signed, "127.0.0.1")))
                 .allMatch(spec -> spec.isForEveryone() || spec.has(CommandFlag.NO_AUTH));
@@ -173,7 +173,7 @@ class PermissionMatrixTest {
                 "topic.create {'topic':'secret4'}",
                 "group.create {'group_id':'other5','topic':'other4'}",
                 "group.create {'group_id':'secret5','topic':'secret4'}")) {
-            assertThat(code(right, CommandScript.Call.of(line))).as(line).isEmpty();
+            assertThat(code(right, CommandSamples.Call.of(line))).as(line).isEmpty();
         }
         for (String line : List.of(
                 "kv.scan {}",
@@ -183,9 +183,9 @@ class PermissionMatrixTest {
                 "stream.rooms {}",
                 "topic.list {}",
                 "group.list {}")) {
-            CommandScript.Call call = CommandScript.Call.of(line);
+            CommandSamples.Call call = CommandSamples.Call.of(line);
             String body = "{\"command\":\"" + call.command() + "\",\"payload\":" + call.payload() + "}";
-            String answer = RunningServer.text(server.send(
+            String answer = HttpServerFixture.text(server.send(
                     "POST /api/v1/command",
                     body,
                     "content-type",
@@ -196,13 +196,13 @@ class PermissionMatrixTest {
         }
         for (String path : List.of("kv", "queues", "streams", "topics", "consumer-groups")) {
             String answer =
-                    RunningServer.text(server.send("GET /api/v1/" + path, "", "authorization", "Bearer " + other));
+                    HttpServerFixture.text(server.send("GET /api/v1/" + path, "", "authorization", "Bearer " + other));
             assertThat(answer).as(path).contains("\"metadata\"").doesNotContain("secret");
         }
         for (String path : List.of("queues", "topics", "consumer-groups")) {
             // The cursor of a page must not be the next name, which is hidden.
             String after = Base64.getUrlEncoder().encodeToString("secret".getBytes(StandardCharsets.UTF_8));
-            String answer = RunningServer.text(server.send(
+            String answer = HttpServerFixture.text(server.send(
                     "GET /api/v1/" + path + "?limit=1&cursor=" + after, "", "authorization", "Bearer " + other));
             assertThat(answer).as(path).contains("\"cursor\":null");
         }
@@ -210,13 +210,13 @@ class PermissionMatrixTest {
 
     @Test
     void onlyTheOwnerChangesARegisteredSubscriber() {
-        CommandScript.Call register =
-                CommandScript.Call.of("pubsub.subscribe {'topics':['other10'],'subscriber_id':'s10'}");
-        CommandScript.Call remove = CommandScript.Call.of("pubsub.unsubscribe {'subscriber_id':'s10'}");
+        CommandSamples.Call register =
+                CommandSamples.Call.of("pubsub.subscribe {'topics':['other10'],'subscriber_id':'s10'}");
+        CommandSamples.Call remove = CommandSamples.Call.of("pubsub.unsubscribe {'subscriber_id':'s10'}");
         assertThat(code(other, register)).isEmpty();
         assertThat(code(right, register)).isEqualTo("NO_PERMISSION");
         assertThat(code(right, remove)).isEqualTo("NO_PERMISSION");
-        String administrator = lab.key(List.of(Grant.of("*", List.of("*"))), 0);
+        String administrator = lab.key(List.of(PermissionGrant.of("*", List.of("*"))), 0);
         for (String allowed : List.of(other, administrator)) {
             assertThat(answer(allowed, remove)
                             .path("payload")
@@ -234,11 +234,11 @@ class PermissionMatrixTest {
                 "stream.create {'room':'secret9'}",
                 "group.create {'group_id':'other9a','room':'other9'}",
                 "group.create {'group_id':'other9b','room':'secret9'}")) {
-            assertThat(code(right, CommandScript.Call.of(line))).as(line).isEmpty();
+            assertThat(code(right, CommandSamples.Call.of(line))).as(line).isEmpty();
         }
-        assertThat(code(other, CommandScript.Call.of("group.join {'group_id':'other9a'}")))
+        assertThat(code(other, CommandSamples.Call.of("group.join {'group_id':'other9a'}")))
                 .isEmpty();
-        assertThat(answer(other, CommandScript.Call.of("group.join {'group_id':'other9b'}"))
+        assertThat(answer(other, CommandSamples.Call.of("group.join {'group_id':'other9b'}"))
                         .path("error")
                         .asText())
                 .isEqualTo("missing permission: read on stream:secret9");
@@ -250,9 +250,9 @@ class PermissionMatrixTest {
     @Test
     void searchesForRelatedEventsSkipHiddenRooms() {
         String first = "{'room':'other6','event':'order','data':1,'correlation_id':'c6'}";
-        assertThat(code(right, CommandScript.Call.of("stream.create {'room':'other6'}")))
+        assertThat(code(right, CommandSamples.Call.of("stream.create {'room':'other6'}")))
                 .isEmpty();
-        assertThat(code(right, CommandScript.Call.of("stream.create {'room':'secret6'}")))
+        assertThat(code(right, CommandSamples.Call.of("stream.create {'room':'secret6'}")))
                 .isEmpty();
         JsonNode event = result(right, "stream.publish " + first);
         String cause = event.path("id").asText();
@@ -271,17 +271,17 @@ class PermissionMatrixTest {
         assertThat(result(other, descendants).path("data")).hasSize(1);
         assertThat(result(other, correlated).toString() + result(other, descendants))
                 .doesNotContain("secret");
-        assertThat(code(other, CommandScript.Call.of("stream.descendants {'id':'secret6:1:0'}")))
+        assertThat(code(other, CommandSamples.Call.of("stream.descendants {'id':'secret6:1:0'}")))
                 .isEqualTo("NO_PERMISSION");
     }
 
     @Test
     void aRedriveReportsOnlyToRoomsThatTheClientMayWriteTo() {
-        assertThat(code(right, CommandScript.Call.of("queue.create {'queue':'other7'}")))
+        assertThat(code(right, CommandSamples.Call.of("queue.create {'queue':'other7'}")))
                 .isEmpty();
-        assertThat(code(other, CommandScript.Call.of("queue.redrive {'queue':'other7'}")))
+        assertThat(code(other, CommandSamples.Call.of("queue.redrive {'queue':'other7'}")))
                 .isEmpty();
-        CommandScript.Call toAnother = CommandScript.Call.of("queue.redrive {'queue':'other7','user_id':'root'}");
+        CommandSamples.Call toAnother = CommandSamples.Call.of("queue.redrive {'queue':'other7','user_id':'root'}");
         assertThat(answer(other, toAnother).path("error").asText())
                 .isEqualTo("missing permission: write on stream:user_root");
         assertThat(code(right, toAnother)).isEmpty();
@@ -290,16 +290,16 @@ class PermissionMatrixTest {
     private static String tokenOfVisitor(String issuer, String names) {
         String address = "127.0.0.1";
         return lab.accounts.newToken(
-                lab.accounts.bearer(issuer, address), address, "visitor", AccountLab.granted(names), 60);
+                lab.accounts.bearer(issuer, address), address, "visitor", AccountFixture.granted(names), 60);
     }
 
     @Test
     void aNameInATokenAllowsNoMoreThanItsIssuerMayDo() throws IOException {
-        String reader = lab.key(List.of(Grant.of("stream", List.of("read"))), 0);
+        String reader = lab.key(List.of(PermissionGrant.of("stream", List.of("read"))), 0);
         String join = "{\"command\":\"presence.join\",\"payload\":{\"room\":\"hall\",\"member\":\"visitor\"}}";
         for (String issuer : List.of(reader, right)) {
             String login = "Authorization: Bearer " + tokenOfVisitor(issuer, "hall");
-            try (SocketClient client = SocketClient.open(server, "/ws", login)) {
+            try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", login)) {
                 client.text(join);
                 assertThat(new String(client.read().payload(), StandardCharsets.UTF_8))
                         .contains(issuer.equals(reader) ? "write on stream:hall" : "\"success\":true");
@@ -307,7 +307,7 @@ class PermissionMatrixTest {
         }
 
         result(right, "queue.create {'queue':'other11'}");
-        CommandScript.Call redrive = CommandScript.Call.of("queue.redrive {'queue':'other11','user_id':'visitor'}");
+        CommandSamples.Call redrive = CommandSamples.Call.of("queue.redrive {'queue':'other11','user_id':'visitor'}");
         assertThat(answer(tokenOfVisitor(other, "other11"), redrive)
                         .path("error")
                         .asText())
@@ -317,20 +317,20 @@ class PermissionMatrixTest {
 
     @Test
     void aReaderCreatesNoRoomBySubscribing() throws IOException {
-        String reader = lab.key(List.of(Grant.of("stream", List.of("read"))), 0);
-        try (SocketClient client = SocketClient.open(server, "/ws", "Authorization: Bearer " + reader)) {
+        String reader = lab.key(List.of(PermissionGrant.of("stream", List.of("read"))), 0);
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", "Authorization: Bearer " + reader)) {
             client.text("{\"command\":\"stream.subscribe\",\"payload\":{\"room\":\"made\",\"create\":true}}");
             assertThat(new String(client.read().payload(), StandardCharsets.UTF_8))
                     .contains("NO_PERMISSION", "configure on stream:made");
         }
-        assertThat(code(right, CommandScript.Call.of("stream.info {'room':'made'}")))
+        assertThat(code(right, CommandSamples.Call.of("stream.info {'room':'made'}")))
                 .isEqualTo("ROOM_NOT_FOUND");
     }
 
     @Test
     void routesFollowTheGrantsOfTheClient() {
         List<String> wrong = new ArrayList<>();
-        for (Route route : TestRoutes.all()) {
+        for (HttpRoute route : TestRoutes.all()) {
             CommandSpec spec = CommandCatalogue.get(route.command());
             if (spec.has(CommandFlag.NO_AUTH)) {
                 continue;
@@ -350,10 +350,10 @@ class PermissionMatrixTest {
         assertThat(wrong).isEmpty();
     }
 
-    private static int status(String line, Route route, String key) {
-        String body = route.body() == Route.Body.NONE ? "" : "{}";
+    private static int status(String line, HttpRoute route, String key) {
+        String body = route.body() == HttpRoute.Body.NONE ? "" : "{}";
         List<String> headers = new ArrayList<>();
-        if (route.body() != Route.Body.NONE) {
+        if (route.body() != HttpRoute.Body.NONE) {
             headers.addAll(List.of("content-type", "application/json"));
         }
         if (!key.isEmpty()) {
@@ -366,9 +366,9 @@ class PermissionMatrixTest {
     @Test
     void theScriptHasEveryCommand() {
         TreeSet<String> missing = new TreeSet<>(TestRoutes.commands().names());
-        CommandScript.lines().forEach(line -> missing.remove(line.substring(0, line.indexOf(' '))));
+        CommandSamples.lines().forEach(line -> missing.remove(line.substring(0, line.indexOf(' '))));
         missing.removeIf(
-                name -> name.matches(".*(subscri|watch|connection|subscription).*") || CommandScript.isApart(name));
+                name -> name.matches(".*(subscri|watch|connection|subscription).*") || CommandSamples.isApart(name));
         assertThat(missing).isEmpty();
     }
 }

@@ -12,13 +12,13 @@ import org.junit.jupiter.api.Timeout;
 /** Pub/sub over REST, the compatibility routes and the envelope. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class PubSubRestTest {
-    private RunningServer server;
-    private Transcript transcript;
+    private HttpServerFixture server;
+    private HttpTranscript transcript;
 
     @BeforeEach
     void start() {
-        server = new RunningServer();
-        transcript = new Transcript(server);
+        server = new HttpServerFixture();
+        transcript = new HttpTranscript(server);
     }
 
     @AfterEach
@@ -28,7 +28,7 @@ final class PubSubRestTest {
 
     @Test
     void publishesAndReports() throws Exception {
-        try (EventReader events = EventReader.open(server, "/api/v1/pubsub/live?channels=a.b,a.*,z")) {
+        try (SseTestClient events = SseTestClient.open(server, "/api/v1/pubsub/live?channels=a.b,a.*,z")) {
             assertThat(events.next()).startsWith("event: connected");
             transcript.talk("""
                 POST /api/v1/channels/a.b/messages {'payload':{'x':1},'metadata':{'k':'v'}} -> 200 {'message_id':'1','topic':'a.b','subscribers_matched':2}
@@ -73,7 +73,7 @@ final class PubSubRestTest {
     /** Each JSON value arrives as what it was when it was published. */
     @Test
     void aStringStaysAString() throws Exception {
-        try (EventReader events = EventReader.open(server, "/api/v1/pubsub/live?channels=a")) {
+        try (SseTestClient events = SseTestClient.open(server, "/api/v1/pubsub/live?channels=a")) {
             assertThat(events.next()).startsWith("event: connected");
             for (String value : List.of("'42'", "42", "'true'", "true", "'{}'", "{}", "'null'", "'[1]'", "'x'")) {
                 assertThat(transcript.command("pubsub.publish", "{'topic':'a','payload':" + value + "}"))

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class QueueRestTest {
 
-    private RunningServer server;
+    private HttpServerFixture server;
 
     @BeforeEach
     void start() {
-        server = new RunningServer();
+        server = new HttpServerFixture();
     }
 
     @AfterEach

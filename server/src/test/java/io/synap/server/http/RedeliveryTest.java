@@ -9,7 +9,7 @@ import io.synap.client.queue.Nack;
 import io.synap.client.room.BlockingSharedGroup;
 import io.synap.client.room.GroupDelivery;
 import io.synap.client.room.NewEvent;
-import io.synap.server.logs.LogServer;
+import io.synap.server.logs.LogServerFixture;
 import io.synap.server.mcp.McpClient;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
@@ -27,7 +27,7 @@ final class RedeliveryTest {
     void aMessageIsRedeliveredAfterALostConnectionAndARestart(@TempDir Path folder) throws IOException {
         String[] settings = {"persistence.enabled=true", "persistence.dir=" + folder, "resp.enabled=true", "resp.port=0"
         };
-        try (LogServer server = LogServer.start(settings)) {
+        try (LogServerFixture server = LogServerFixture.start(settings)) {
             BlockingQueues<String> queues = server.client().queues().blocking();
             queues.create("q");
             queues.publish("q", "old");
@@ -38,7 +38,7 @@ final class RedeliveryTest {
             queues.nack(third, Nack.released());
             queues.publish("q", "fresh");
         }
-        try (LogServer server = LogServer.start(settings);
+        try (LogServerFixture server = LogServerFixture.start(settings);
                 RespClient redis = new RespClient(server.server().respPort())) {
             assertThat(server.post("/api/v1/queues/q/receive", "{}").text()).contains(AGAIN);
             redis.call("QNACK", "q", "1", "RELEASE");
@@ -52,8 +52,8 @@ final class RedeliveryTest {
         }
     }
 
-    private static String receiveAndDisconnect(LogServer server) throws IOException {
-        try (SocketClient client = SocketClient.open(server.port(), "/ws")) {
+    private static String receiveAndDisconnect(LogServerFixture server) throws IOException {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server.port(), "/ws")) {
             client.text("{\"command\":\"queue.subscribe\",\"payload\":{\"queue\":\"q\"}}");
             return new String(client.read().payload(), UTF_8)
                     + new String(client.read().payload(), UTF_8);
@@ -62,8 +62,8 @@ final class RedeliveryTest {
 
     @Test
     void aReleasedEventOfASharedGroupIsRedelivered() {
-        LogServer server = LogServer.shared();
-        String room = "/api/v1/streams/" + LogServer.newId();
+        LogServerFixture server = LogServerFixture.shared();
+        String room = "/api/v1/streams/" + LogServerFixture.newId();
         server.send("PUT", room, "{}").ok();
         server.send("PUT", room + "/groups/g", "{}").ok();
         server.post(room + "/events", "{\"event\":\"e\",\"data\":1}").ok();
@@ -82,8 +82,8 @@ final class RedeliveryTest {
 
     @Test
     void theJavaClientMarksAReleasedEventWithoutAFurtherRecordComponent() {
-        LogServer server = LogServer.shared();
-        String name = LogServer.newId();
+        LogServerFixture server = LogServerFixture.shared();
+        String name = LogServerFixture.newId();
         String room = "/api/v1/streams/" + name;
         server.send("PUT", room, "{}").ok();
         server.send("PUT", room + "/groups/g", "{}").ok();

@@ -17,18 +17,18 @@ class ReplyMemoryTest {
 
     @Test
     void popWaitsAndIsRefusedWithoutAChange() {
-        try (RunningServer server = new RunningServer()) {
+        try (HttpServerFixture server = new HttpServerFixture()) {
             server.ask("POST /api/v1/command", command("list.rpush", "{'key':'l','values':['first']}"));
             String pop = command("list.lpop", "{'key':'l'}");
             CompletableFuture<HttpResponse<String>> waiting;
-            ReplyWriter.UNREAD.changed(ALL);
+            HttpResponseWriter.UNREAD.changed(ALL);
             try {
                 assertThat(server.ask("POST /api/v1/command", pop)).contains("OVERLOADED");
                 waiting = server.sendAsync("POST /api/v1/command", pop, HttpResponse.BodyHandlers.ofString());
                 assertThat(server.send("PUT /api/v1/kv/small", "1").statusCode())
                         .isEqualTo(201);
             } finally {
-                ReplyWriter.UNREAD.changed(-ALL);
+                HttpResponseWriter.UNREAD.changed(-ALL);
             }
             assertThat(waiting.join().body()).contains("first");
         }
@@ -36,7 +36,7 @@ class ReplyMemoryTest {
 
     @Test
     void transactionLeavesAValueThatItCannotReturn() {
-        try (RunningServer server = new RunningServer()) {
+        try (HttpServerFixture server = new HttpServerFixture()) {
             server.ask("POST /api/v1/command", command("redis.call", "{'args':['SETRANGE','k',2000000,'x']}"));
             for (String first : List.of("kv.getdel", "kv.get")) {
                 String commands = "{'commands':[{'command':'" + first
@@ -51,8 +51,8 @@ class ReplyMemoryTest {
     @Test
     void webSocketReceivesAReplyThatIsLargerThanAllBuffers() throws IOException {
         var tiny = new WebSocketSettings(false, 4 << 20, 64 << 10, 128 << 10, 10, 64, 0, 0, 0, false);
-        try (RunningServer server = new RunningServer(tiny);
-                SocketClient client = SocketClient.openNarrow(server.port(), "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(tiny);
+                RawWebSocketClient client = RawWebSocketClient.openNarrow(server.port(), "/ws")) {
             client.ask(
                     "script.eval",
                     "{'script':'redis.call(ARGV[1], KEYS[1], ARGV[2]:rep(8e6),"

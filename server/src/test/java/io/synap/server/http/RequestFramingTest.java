@@ -16,11 +16,11 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class RequestFramingTest {
-    private RunningServer server;
+    private HttpServerFixture server;
 
     @BeforeAll
     void start() {
-        server = new RunningServer();
+        server = new HttpServerFixture();
     }
 
     @AfterAll

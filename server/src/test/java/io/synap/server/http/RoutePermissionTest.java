@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.call.LivePath;
+import io.synap.server.call.SubscriptionRoute;
 import io.synap.server.command.AccessControl;
 import java.io.IOException;
 import java.net.Socket;
@@ -22,11 +22,11 @@ class RoutePermissionTest {
     /** Ways to other commands, which are asked about themselves. */
     private static final Set<String> WAYS = Set.of("server.call", "server.connect");
 
-    private static RunningServer server;
+    private static HttpServerFixture server;
 
     @BeforeAll
     static void start() {
-        server = new RunningServer(new AccessControl(List.of((command, client) ->
+        server = new HttpServerFixture(new AccessControl(List.of((command, client) ->
                 WAYS.contains(command.name()) ? null : new SynapException(ErrorCode.NO_PERMISSION))));
     }
 
@@ -38,12 +38,12 @@ class RoutePermissionTest {
     @Test
     void everyRouteIsRefused() {
         List<String> passed = new ArrayList<>();
-        List<Route> routes = TestRoutes.all();
-        for (Route route : routes) {
+        List<HttpRoute> routes = TestRoutes.all();
+        for (HttpRoute route : routes) {
             String line = route.method() + " " + concrete(route.template());
-            HttpResponse<byte[]> response = route.body() == Route.Body.NONE ? server.send(line, "") : json(line, "{}");
+            HttpResponse<byte[]> response = route.body() == HttpRoute.Body.NONE ? server.send(line, "") : json(line, "{}");
             if (!isRefusal(response) && !WAYS.contains(route.command())) {
-                passed.add(line + " -> " + response.statusCode() + " " + RunningServer.text(response));
+                passed.add(line + " -> " + response.statusCode() + " " + HttpServerFixture.text(response));
             }
         }
         assertThat(passed).isEmpty();
@@ -59,16 +59,16 @@ class RoutePermissionTest {
     }
 
     private static boolean isRefusal(HttpResponse<byte[]> response) {
-        return response.statusCode() == 403 && RunningServer.text(response).contains("NO_PERMISSION");
+        return response.statusCode() == 403 && HttpServerFixture.text(response).contains("NO_PERMISSION");
     }
 
     @Test
     void everyPathOfEventsIsRefused() throws IOException {
-        List<LivePath> paths = TestRoutes.livePaths();
-        for (LivePath path : paths) {
+        List<SubscriptionRoute> paths = TestRoutes.livePaths();
+        for (SubscriptionRoute path : paths) {
             String head = "GET " + concrete(path.template())
                     + " HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n";
-            String upgrade = path.transport() == LivePath.Transport.WEB_SOCKET
+            String upgrade = path.transport() == SubscriptionRoute.Transport.WEB_SOCKET
                     ? "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
                             + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
                     : "Connection: close\r\n";
@@ -84,10 +84,10 @@ class RoutePermissionTest {
     @Test
     void everyCommandIsRefused() throws IOException {
         Set<String> names = TestRoutes.commands().names();
-        try (SocketClient socket = SocketClient.open(server, "/ws")) {
+        try (RawWebSocketClient socket = RawWebSocketClient.open(server, "/ws")) {
             for (String name : names) {
                 String request = "{\"command\":\"" + name + "\",\"payload\":{}}";
-                assertThat(RunningServer.text(json("POST /api/v1/command", request)))
+                assertThat(HttpServerFixture.text(json("POST /api/v1/command", request)))
                         .as(name)
                         .contains("\"code\":\"NO_PERMISSION\"");
                 socket.text(request);

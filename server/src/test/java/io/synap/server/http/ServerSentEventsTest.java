@@ -2,7 +2,7 @@ package io.synap.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.Attempts;
+import io.synap.server.TimingRetries;
 import io.synap.server.Eventually;
 import io.synap.server.sse.SseLimits;
 import java.io.IOException;
@@ -20,11 +20,11 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class ServerSentEventsTest {
     private static final String LIVE = "/api/v1/pubsub/live?channels=a";
-    private RunningServer server;
+    private HttpServerFixture server;
 
     @BeforeEach
     void start() {
-        server = new RunningServer();
+        server = new HttpServerFixture();
     }
 
     /** It takes hundreds of messages to fill the socket buffers, so they are sent in bursts. */
@@ -34,8 +34,8 @@ final class ServerSentEventsTest {
 
     private void restartWith(long stallMillis, long pingMillis) {
         server.close();
-        server = new RunningServer(
-                new SseLimits(RunningServer.EVENTS.outputBytesMax(), stallMillis, pingMillis, 32 << 20));
+        server = new HttpServerFixture(
+                new SseLimits(HttpServerFixture.EVENTS.outputBytesMax(), stallMillis, pingMillis, 32 << 20));
     }
 
     @AfterEach
@@ -50,7 +50,7 @@ final class ServerSentEventsTest {
 
     @Test
     void theHeadSaysWhatFollows() throws IOException {
-        try (EventReader events = EventReader.open(server, LIVE)) {
+        try (SseTestClient events = SseTestClient.open(server, LIVE)) {
             assertThat(events.head())
                     .startsWith("HTTP/1.1 200")
                     .contains("content-type: text/event-stream\r\n")
@@ -75,7 +75,7 @@ final class ServerSentEventsTest {
 
     @Test
     void lineEndsInStoredJsonDoNotEndTheData() throws IOException {
-        try (EventReader events = EventReader.open(server, LIVE)) {
+        try (SseTestClient events = SseTestClient.open(server, LIVE)) {
             events.next();
             publish("{\"a\":\n1,\r\n\"b\":2}");
             assertThat(events.next()).contains("\"payload\":{\"a\": 1,  \"b\":2},");
@@ -84,8 +84,8 @@ final class ServerSentEventsTest {
 
     @Test
     void anIdleStreamStaysAndIsShownAmongTheConnections() throws IOException {
-        restartWith(RunningServer.NEVER_MILLIS, 1);
-        try (EventReader events = EventReader.open(server, LIVE)) {
+        restartWith(HttpServerFixture.NEVER_MILLIS, 1);
+        try (SseTestClient events = SseTestClient.open(server, LIVE)) {
             events.next();
             assertThat(events.next()).isEqualTo(": ping");
             assertThat(server.ask("GET /clients", "")).contains("'events':'/api/v1/pubsub/live'");
@@ -102,9 +102,9 @@ final class ServerSentEventsTest {
     @Test
     void aStreamOutlivesTheTimeoutsOfRequests() {
         server.close();
-        server = new RunningServer(RunningServer.timeouts(300, 300));
-        Attempts.untilOnePasses(_ -> {
-            try (EventReader events = EventReader.open(server, LIVE)) {
+        server = new HttpServerFixture(HttpServerFixture.timeouts(300, 300));
+        TimingRetries.untilOnePasses(_ -> {
+            try (SseTestClient events = SseTestClient.open(server, LIVE)) {
                 events.next();
                 try (Socket later = server.connect()) {
                     assertThat(later.getInputStream().read())
@@ -119,9 +119,9 @@ final class ServerSentEventsTest {
 
     @Test
     void aClientThatTakesNothingIsLetGo() throws IOException {
-        restartWith(2_000, RunningServer.NEVER_MILLIS);
+        restartWith(2_000, HttpServerFixture.NEVER_MILLIS);
         String large = "x".repeat(16_000);
-        try (EventReader events = EventReader.open(server, LIVE + "&policy=drop-oldest")) {
+        try (SseTestClient events = SseTestClient.open(server, LIVE + "&policy=drop-oldest")) {
             events.next();
             // The system takes some megabytes for the client before it counts as one that takes nothing.
             publishUntilNobodyListens(large);
@@ -132,7 +132,7 @@ final class ServerSentEventsTest {
     @Test
     void aSlowClientIsToldThatItsSubscriptionHasEnded() throws IOException {
         String large = "x".repeat(16_000);
-        try (EventReader events = EventReader.open(server, LIVE)) {
+        try (SseTestClient events = SseTestClient.open(server, LIVE)) {
             events.next();
             publishUntilNobodyListens(large);
             String last = "";
@@ -145,7 +145,7 @@ final class ServerSentEventsTest {
 
     @Test
     void aSlowReaderGetsEverythingInOrderAsLongAsItFits() throws IOException {
-        try (EventReader events = EventReader.open(server, LIVE)) {
+        try (SseTestClient events = SseTestClient.open(server, LIVE)) {
             events.next();
             String large = "x".repeat(1_000);
             for (int i = 0; i < 500; i++) {
@@ -157,7 +157,7 @@ final class ServerSentEventsTest {
 
     @Test
     void aServerThatStopsEndsItsStreams() throws IOException {
-        try (EventReader events = EventReader.open(server, LIVE)) {
+        try (SseTestClient events = SseTestClient.open(server, LIVE)) {
             events.next();
             server.stopServing();
             assertThat(events.next()).isEmpty();

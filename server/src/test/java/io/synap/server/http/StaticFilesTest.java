@@ -17,11 +17,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class StaticFilesTest {
     private static final String SCRIPT = "GET /console/index.js";
 
-    private RunningServer server;
+    private HttpServerFixture server;
 
     @BeforeAll
     void start() {
-        server = new RunningServer();
+        server = new HttpServerFixture();
     }
 
     @AfterAll
@@ -39,7 +39,7 @@ final class StaticFilesTest {
                 .contains("default-src 'none'", "script-src 'self'")
                 .doesNotContain("unsafe", "http");
         // Behind a proxy, the page can be in a folder.
-        assertThat(RunningServer.text(page))
+        assertThat(HttpServerFixture.text(page))
                 .contains("src=\"console/index.js\"")
                 .doesNotContain("=\"/");
     }

@@ -16,11 +16,11 @@ import org.junit.jupiter.api.TestInstance;
 /** Rooms over REST and a real socket; transcripts have ' for " and # for what varies. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class StreamRestTest {
-    private RunningServer server;
+    private HttpServerFixture server;
 
     @BeforeAll
     void start() {
-        server = new RunningServer();
+        server = new HttpServerFixture();
     }
 
     @AfterAll

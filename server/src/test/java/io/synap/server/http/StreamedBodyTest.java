@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.logs.LogServer;
-import io.synap.server.value.JsonInput;
+import io.synap.server.logs.LogServerFixture;
+import io.synap.server.value.BoundedJsonParser;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -22,7 +22,7 @@ class StreamedBodyTest {
     private static final String LINE = "one line of a log file, which is long enough to fill a body soon\n";
     private static final String EXPECT = "Expect: 100-continue\r\n";
 
-    private final LogServer server = LogServer.shared();
+    private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();
 
     private static String head(String project, String headers) {
@@ -60,13 +60,13 @@ class StreamedBodyTest {
 
     @Test
     void aBodyMayBeLargerThanTheLimitOfOthers() {
-        try (RunningServer small = new RunningServer()) {
-            int lines = 2 * RunningServer.LIMITS.bodyBytesMax() / LINE.length();
+        try (HttpServerFixture small = new HttpServerFixture()) {
+            int lines = 2 * HttpServerFixture.LIMITS.bodyBytesMax() / LINE.length();
             // The timeout applies to this request too.
             Eventually.until(
                     () -> small.ask("POST /api/v1/projects", "{'id':'a'}").startsWith("201"));
 
-            JsonNode file = JsonInput.read(small.send("POST /api/v1/projects/a/files", LINE.repeat(lines))
+            JsonNode file = BoundedJsonParser.read(small.send("POST /api/v1/projects/a/files", LINE.repeat(lines))
                     .body());
 
             assertThat(file.path("lines").asInt()).as(file.toString()).isEqualTo(lines);
@@ -78,10 +78,10 @@ class StreamedBodyTest {
 
     @Test
     void aSenderThatStallsGetsAnAnswer() throws IOException {
-        HttpLimits usual = RunningServer.LIMITS;
+        HttpLimits usual = HttpServerFixture.LIMITS;
         HttpLimits hasty =
                 new HttpLimits(usual.bodyBytesMax(), 1 << 20, 64, 16 << 10, 16 << 10, 10_000, 200, 30_000, 0);
-        try (RunningServer small = new RunningServer(hasty)) {
+        try (HttpServerFixture small = new HttpServerFixture(hasty)) {
             // The timeout applies to this request too.
             Eventually.until(
                     () -> small.ask("POST /api/v1/projects", "{'id':'a'}").startsWith("201"));
@@ -161,7 +161,7 @@ class StreamedBodyTest {
             }
             String path = "/api/v1/projects/" + project;
 
-            LogServer.Answer refused = server.post(path + "/files", LINE);
+            LogServerFixture.Answer refused = server.post(path + "/files", LINE);
 
             assertThat(refused.toString()).startsWith("429").contains("logs.uploads_max");
             assertThat(refused.header("retry-after")).isEqualTo("1");

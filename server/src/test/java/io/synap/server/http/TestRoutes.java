@@ -1,21 +1,21 @@
 package io.synap.server.http;
 
 import io.netty.util.concurrent.ImmediateEventExecutor;
-import io.synap.engine.Engine;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
-import io.synap.server.call.CallMetrics;
-import io.synap.server.call.CommandLoop;
+import io.synap.server.call.CommandMetricsRecorder;
+import io.synap.server.call.CommandExecutor;
 import io.synap.server.call.CommandRegistry;
-import io.synap.server.call.LivePath;
+import io.synap.server.call.SubscriptionRoute;
 import io.synap.server.command.AccessControl;
-import io.synap.server.family.Families;
+import io.synap.server.family.CommandFamilies;
 import io.synap.server.feed.ChangeFeed;
-import io.synap.server.feed.FeedLimits;
+import io.synap.server.feed.ChangeFeedLimits;
 import io.synap.server.node.MemoryBudget;
-import io.synap.server.node.Node;
-import io.synap.server.pubsub.PubSub;
+import io.synap.server.node.DataNode;
+import io.synap.server.pubsub.PubSubService;
 import io.synap.server.pubsub.PubSubLimits;
 import io.synap.server.pubsub.PubSubMeter;
 import java.time.Clock;
@@ -27,47 +27,47 @@ final class TestRoutes {
     private TestRoutes() {}
 
     /** Those of an event loop, but for what WebSockets and server-sent events add. */
-    static List<Route> all() {
-        Node node = newNode();
-        CommandLoop loop = newLoop(node);
+    static List<HttpRoute> all() {
+        DataNode node = newNode();
+        CommandExecutor loop = newLoop(node);
         return new OpenApiRoutes().joinedWith(HttpRoutes.of(loop, families(node, loop)), "1.2.3");
     }
 
-    static List<LivePath> livePaths() {
-        Node node = newNode();
+    static List<SubscriptionRoute> livePaths() {
+        DataNode node = newNode();
         return families(node, newLoop(node)).livePaths();
     }
 
     static CommandRegistry commands() {
-        Node node = newNode();
-        CommandLoop loop = newLoop(node);
+        DataNode node = newNode();
+        CommandExecutor loop = newLoop(node);
         var _ = families(node, loop);
         return loop.commands();
     }
 
-    private static Families families(Node node, CommandLoop loop) {
-        PubSub pubSub = new PubSub(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
-        ChangeFeed feed = new ChangeFeed(node, null, FeedLimits.DEFAULTS);
-        return new Families(
+    private static CommandFamilies families(DataNode node, CommandExecutor loop) {
+        PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
+        ChangeFeed feed = new ChangeFeed(node, null, ChangeFeedLimits.DEFAULTS);
+        return new CommandFamilies(
                 loop,
-                RunningServer.services(
-                        node, AccessControl.OPEN, feed, new FakeAdmin(), pubSub, RunningServer.logs(node)),
-                CallMetrics.NONE);
+                HttpServerFixture.services(
+                        node, AccessControl.OPEN, feed, new FakeAdmin(), pubSub, HttpServerFixture.logs(node)),
+                CommandMetricsRecorder.NONE);
     }
 
-    private static CommandLoop newLoop(Node node) {
-        return new CommandLoop(
+    private static CommandExecutor newLoop(DataNode node) {
+        return new CommandExecutor(
                 node,
                 AccessControl.OPEN,
-                RunningServer.CALL_LIMITS,
-                CallMetrics.NONE,
+                HttpServerFixture.CALL_LIMITS,
+                CommandMetricsRecorder.NONE,
                 ImmediateEventExecutor.INSTANCE,
                 Runnable::run);
     }
 
-    private static Node newNode() {
-        Engine engine = new Engine(new EngineOptions(42, AccessTracking.NONE, 1024));
-        return new Node(
+    private static DataNode newNode() {
+        StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1024));
+        return new DataNode(
                 engine,
                 null,
                 false,

@@ -12,13 +12,13 @@ import org.junit.jupiter.api.TestInstance;
 /** Topics over a real socket, in every syntax. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class TopicRestTest {
-    private RunningServer server;
-    private Transcript transcript;
+    private HttpServerFixture server;
+    private HttpTranscript transcript;
 
     @BeforeAll
     void start() {
-        server = new RunningServer();
-        transcript = new Transcript(server);
+        server = new HttpServerFixture();
+        transcript = new HttpTranscript(server);
     }
 
     @AfterAll
@@ -58,7 +58,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void theShortRoutesAreThoseOfThePublishedProtocol() {
+    void routesMatchTheCompatibleApi() {
         talk("""
             POST   /topics/p {'num_partitions':1,'replication_factor':3,'retention_policy':{'type':'Combined','retention_secs':5,'max_messages':7},'segment_bytes':1} -> 200 {'success':true,'topic':'p','num_partitions':1,'replication_factor':1}
             GET    /topics/p/stats  -> 200 {'topic':'p','num_partitions':1,'created_at':#,'partitions':[{'partition_id':0,'topic':'p','room':'p/0','message_count':0,'total_bytes':0,'min_offset':0,'max_offset':0,'next_offset':0}],'retention':{'count':7,'bytes':null,'age_ms':5000},'compaction':'none'}
@@ -225,7 +225,7 @@ final class TopicRestTest {
             answer = transcript.ask("POST /api/v1/topics/many" + made, "{'num_partitions':64}");
         }
         assertThat(answer).startsWith("409").contains("'code':'LIMIT_REACHED'");
-        assertThat(made).isBetween(1, RunningServer.TOPIC_LIMITS.roomsMax() / 64);
+        assertThat(made).isBetween(1, HttpServerFixture.TOPIC_LIMITS.roomsMax() / 64);
         for (int i = 0; i < made; i++) {
             assertThat(transcript.ask("DELETE /api/v1/topics/many" + i, "")).startsWith("204");
         }

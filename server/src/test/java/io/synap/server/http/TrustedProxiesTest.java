@@ -14,15 +14,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Requests through proxies, which the tests play by connecting from 127.0.0.1. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class TrustedProxiesTest {
-    private RunningServer server;
-    private RunningServer direct;
+    private HttpServerFixture server;
+    private HttpServerFixture direct;
 
     @BeforeAll
     void start() {
         OriginGuard origins =
                 new OriginGuard(List.of("https://*.example.org"), List.of("synap.example.com", "*.synap.svc"), true);
-        server = new RunningServer(origins, new TrustedProxies(List.of("127.0.0.1", "10.0.0.0/8", "fd00::/8")));
-        direct = new RunningServer(origins, TrustedProxies.NONE);
+        server = new HttpServerFixture(origins, new TrustedProxies(List.of("127.0.0.1", "10.0.0.0/8", "fd00::/8")));
+        direct = new HttpServerFixture(origins, TrustedProxies.NONE);
     }
 
     @AfterAll
@@ -31,7 +31,7 @@ final class TrustedProxiesTest {
         direct.close();
     }
 
-    private static String get(RunningServer from, String path, String headers) throws IOException {
+    private static String get(HttpServerFixture from, String path, String headers) throws IOException {
         String lines = headers.isEmpty() ? "" : headers.replace(" | ", "\r\n") + "\r\n";
         String host = headers.contains("Host:") && headers.startsWith("Host:") ? "" : "Host: localhost\r\n";
         return from.exchange("GET " + path + " HTTP/1.1\r\n" + host + lines + "Connection: close\r\n\r\n");

@@ -1,19 +1,19 @@
 package io.synap.server.http;
 
-import static io.synap.server.http.SocketClient.FIN;
-import static io.synap.server.http.SocketClient.PONG;
-import static io.synap.server.http.SocketClient.TEXT;
+import static io.synap.server.http.RawWebSocketClient.FIN;
+import static io.synap.server.http.RawWebSocketClient.PONG;
+import static io.synap.server.http.RawWebSocketClient.TEXT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.Engine;
-import io.synap.replication.Persistence;
+import io.synap.engine.StorageEngine;
+import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
-import io.synap.replication.files.DiskFiles;
+import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
-import io.synap.server.node.RequestMemory;
+import io.synap.server.node.RequestHeapBudget;
 import io.synap.server.websocket.WebSocketSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -36,8 +36,8 @@ final class WebSocketCommandsTest {
 
     @Test
     void commandsAreAnsweredAsByPost() throws IOException {
-        try (RunningServer server = new RunningServer(USUAL);
-                SocketClient client = SocketClient.open(server, "/ws", "Sec-WebSocket-Protocol: synap.v1.json")) {
+        try (HttpServerFixture server = new HttpServerFixture(USUAL);
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", "Sec-WebSocket-Protocol: synap.v1.json")) {
             assertThat(client.header("Sec-WebSocket-Protocol")).isEqualTo("synap.v1.json");
             assertThat(client.ask("kv.set", "{'key':'k','value':{'a':[1,2]}}")).startsWith("{'success':true");
             assertThat(client.ask("kv.get", "{'key':'k'}"))
@@ -52,8 +52,8 @@ final class WebSocketCommandsTest {
 
     @Test
     void whatIsNoCommandIsToldSoAndTheConnectionStays() throws IOException {
-        try (RunningServer server = new RunningServer(USUAL);
-                SocketClient client = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(USUAL);
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.text("[]").readText())
                     .isEqualTo("{'success':false,'request_id':null,'payload':null,"
                             + "'error':'a JSON object is expected','code':'MALFORMED'}");
@@ -70,18 +70,18 @@ final class WebSocketCommandsTest {
 
     @Test
     void messagesWaitForMemoryAndCountForTheirLengthMeanwhile() throws IOException {
-        RequestMemory memory = RequestMemory.OF_PROCESS;
+        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
         long before = memory.taken();
         long others = memory.bytesMax() - before;
-        try (RunningServer server = new RunningServer(USUAL);
-                SocketClient client = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(USUAL);
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             for (String value : List.of("'" + "x".repeat(1024 * 1024) + "'", "[" + "{},".repeat(30_000) + "{}]")) {
                 assertThat(memory.takeMore(others)).isTrue();
                 try {
                     client.command("kv.set", "{'key':'k','value':" + value + "}");
                     Eventually.until(() -> memory.taken() > memory.bytesMax() + value.length());
                 } finally {
-                    memory.give(others);
+                    memory.release(others);
                 }
                 assertThat(client.readText()).startsWith("{'success':true");
                 Eventually.until(() -> memory.taken() == before);
@@ -91,8 +91,8 @@ final class WebSocketCommandsTest {
 
     @Test
     void aWaitingCommandIsOvertaken() throws IOException {
-        try (RunningServer server = new RunningServer(USUAL);
-                SocketClient client = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(USUAL);
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.ask("queue.create", "{'name':'q'}")).contains("'success':true");
             client.command("queue.receive", "{'queue':'q','consumer':'c','wait_ms':20000}");
             assertThat(client.ask("kv.get", "{'key':'none'}")).contains("'request_id':'kv.get','payload':null");
@@ -104,10 +104,10 @@ final class WebSocketCommandsTest {
 
     @Test
     void whoLeavesWhileItWaitsTakesNothing() throws IOException {
-        try (RunningServer server = new RunningServer(USUAL);
-                SocketClient client = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(USUAL);
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.ask("queue.create", "{'name':'q'}")).contains("'success':true");
-            try (SocketClient leaving = SocketClient.open(server, "/ws")) {
+            try (RawWebSocketClient leaving = RawWebSocketClient.open(server, "/ws")) {
                 leaving.command("queue.receive", "{'queue':'q','consumer':'c','wait_ms':60000}");
                 server.awaitWaiters(1);
                 leaving.drop();
@@ -123,9 +123,9 @@ final class WebSocketCommandsTest {
     void noMoreThanSoManyCommandsAreUnderWay() throws IOException {
         WebSocketSettings few =
                 new WebSocketSettings(true, 1 << 20, 8L << 20, 64L << 20, 100, 4, 30_000, 90_000, 120_000, false);
-        try (RunningServer server = new RunningServer(few);
-                SocketClient client = SocketClient.open(server, "/ws");
-                SocketClient other = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(few);
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws");
+                RawWebSocketClient other = RawWebSocketClient.open(server, "/ws")) {
             client.ask("queue.create", "{'name':'q'}");
             for (int i = 0; i < 20; i++) {
                 client.command("queue.receive", "{'queue':'q','consumer':'c','wait_ms':60000}");
@@ -148,8 +148,8 @@ final class WebSocketCommandsTest {
     @Test
     void largeValuesComeInFragments() throws IOException {
         String value = "0123456789".repeat(90_000);
-        try (RunningServer server = new RunningServer(USUAL);
-                SocketClient client = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(USUAL);
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.ask("kv.set", "{'key':'large','value':'" + value + "'}"))
                     .contains("'success':true");
             client.command("kv.get", "{'key':'large'}");
@@ -162,17 +162,17 @@ final class WebSocketCommandsTest {
 
     @Test
     void underFsyncAlwaysNoAnswerShowsWhatIsNotSynced() throws Exception {
-        Engine engine = RunningServer.newEngine();
+        StorageEngine engine = HttpServerFixture.newEngine();
         LogOptions log = new LogOptions(FsyncPolicy.ALWAYS, 1 << 15, 2048, 8, 64 * 1024, 1 << 20, 600_000);
-        Persistence kept = Persistence.open(
+        NodePersistence kept = NodePersistence.open(
                 folder,
                 new PersistenceOptions(log, SnapshotOptions.defaults(), 1),
-                new DiskFiles(),
+                new DiskFileStore(),
                 engine,
                 Clock.systemUTC(),
                 new Random(1));
-        try (RunningServer server = new RunningServer(RunningServer.LIMITS, engine, kept, true);
-                SocketClient client = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(HttpServerFixture.LIMITS, engine, kept, true);
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             for (int i = 0; i < 20; i++) {
                 assertThat(client.ask("kv.set", "{'key':'k','value':'v" + i + "'}"))
                         .contains("'success':true");
@@ -191,7 +191,7 @@ final class WebSocketCommandsTest {
         }
     }
 
-    private static void writeMany(SocketClient client, String value) {
+    private static void writeMany(RawWebSocketClient client, String value) {
         try {
             for (int i = 0; i < 300; i++) {
                 client.command("kv.set", "{'key':'many" + i + "','value':'" + value + "'}");
@@ -203,11 +203,11 @@ final class WebSocketCommandsTest {
 
     @Test
     void aSilentClientIsPingedAndClosed() throws IOException {
-        try (RunningServer pinging = withKeepAlive(1, 0);
-                RunningServer closing = withKeepAlive(0, 1);
-                SocketClient pinged = SocketClient.open(pinging, "/ws");
-                SocketClient closed = SocketClient.open(closing, "/ws")) {
-            assertThat(pinged.readFrame().opcode()).isEqualTo(SocketClient.PING);
+        try (HttpServerFixture pinging = withKeepAlive(1, 0);
+                HttpServerFixture closing = withKeepAlive(0, 1);
+                RawWebSocketClient pinged = RawWebSocketClient.open(pinging, "/ws");
+                RawWebSocketClient closed = RawWebSocketClient.open(closing, "/ws")) {
+            assertThat(pinged.readFrame().opcode()).isEqualTo(RawWebSocketClient.PING);
             assertThat(closed.readClose()).isEqualTo(4408);
         }
     }
@@ -216,24 +216,24 @@ final class WebSocketCommandsTest {
     @Tag("ci")
     @Timeout(60)
     void onlyAClientThatAnswersPingsOutlastsTheIdleTimeout() throws IOException {
-        try (RunningServer server = withKeepAlive(1, 5_000);
-                SocketClient alive = SocketClient.open(server, "/ws");
-                SocketClient silent = SocketClient.open(server, "/ws")) {
-            SocketClient.Frame frame = silent.readFrame();
-            assertThat(frame.opcode()).isEqualTo(SocketClient.PING);
-            while (frame.opcode() == SocketClient.PING) {
+        try (HttpServerFixture server = withKeepAlive(1, 5_000);
+                RawWebSocketClient alive = RawWebSocketClient.open(server, "/ws");
+                RawWebSocketClient silent = RawWebSocketClient.open(server, "/ws")) {
+            RawWebSocketClient.Frame frame = silent.readFrame();
+            assertThat(frame.opcode()).isEqualTo(RawWebSocketClient.PING);
+            while (frame.opcode() == RawWebSocketClient.PING) {
                 alive.send(FIN | PONG, alive.readFrame().payload());
                 frame = silent.readFrame();
             }
             assertThat(frame.closeCode()).isEqualTo(4408);
-            assertThat(alive.readFrame().opcode()).isEqualTo(SocketClient.PING);
+            assertThat(alive.readFrame().opcode()).isEqualTo(RawWebSocketClient.PING);
             alive.send(FIN | TEXT, "{}".getBytes(StandardCharsets.UTF_8));
             assertThat(alive.readText()).contains("INVALID_ARGUMENT");
         }
     }
 
-    private static RunningServer withKeepAlive(long pingMillis, long idleMillis) {
-        return new RunningServer(new WebSocketSettings(
+    private static HttpServerFixture withKeepAlive(long pingMillis, long idleMillis) {
+        return new HttpServerFixture(new WebSocketSettings(
                 true, 1 << 20, 8L << 20, 64L << 20, 100, 64, pingMillis, idleMillis, 120_000, false));
     }
 
@@ -242,10 +242,10 @@ final class WebSocketCommandsTest {
     void whoReadsNothingForLongIsClosedAndLeavesNoMemory() throws IOException {
         WebSocketSettings strict =
                 new WebSocketSettings(true, 1 << 20, 256L << 10, 64L << 20, 100, 64, 30_000, 90_000, 2_000, false);
-        try (RunningServer server = new RunningServer(strict);
-                SocketClient good = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(strict);
+                RawWebSocketClient good = RawWebSocketClient.open(server, "/ws")) {
             good.ask("kv.set", "{'key':'k','value':'" + "x".repeat(15_000) + "'}");
-            try (SocketClient slow = SocketClient.openNarrow(server.port(), "/ws")) {
+            try (RawWebSocketClient slow = RawWebSocketClient.openNarrow(server.port(), "/ws")) {
                 Thread sender = Thread.ofVirtual().start(() -> askMuch(slow));
                 // Asked again and again; the test's timeout bounds it.
                 while (good.ask("client.list", "{}").contains("'count':3")) {
@@ -259,7 +259,7 @@ final class WebSocketCommandsTest {
     }
 
     /** Sends until it cannot. */
-    private static void askMuch(SocketClient client) {
+    private static void askMuch(RawWebSocketClient client) {
         try {
             for (int i = 0; i < 20_000; i++) {
                 client.command("kv.get", "{'key':'k'}");
@@ -271,8 +271,8 @@ final class WebSocketCommandsTest {
 
     @Test
     void aServerThatStopsSaysSo() throws IOException {
-        RunningServer server = new RunningServer(USUAL);
-        SocketClient client = SocketClient.open(server, "/ws");
+        HttpServerFixture server = new HttpServerFixture(USUAL);
+        RawWebSocketClient client = RawWebSocketClient.open(server, "/ws");
         try (client) {
             Thread stopping = Thread.ofVirtual().start(server::close);
             assertThat(client.readClose()).isEqualTo(1001);

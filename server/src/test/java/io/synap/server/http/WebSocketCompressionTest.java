@@ -1,10 +1,10 @@
 package io.synap.server.http;
 
-import static io.synap.server.http.SocketClient.BINARY;
-import static io.synap.server.http.SocketClient.CONTINUATION;
-import static io.synap.server.http.SocketClient.FIN;
-import static io.synap.server.http.SocketClient.RSV1;
-import static io.synap.server.http.SocketClient.TEXT;
+import static io.synap.server.http.RawWebSocketClient.BINARY;
+import static io.synap.server.http.RawWebSocketClient.CONTINUATION;
+import static io.synap.server.http.RawWebSocketClient.FIN;
+import static io.synap.server.http.RawWebSocketClient.RSV1;
+import static io.synap.server.http.RawWebSocketClient.TEXT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.websocket.WebSocketSettings;
@@ -30,11 +30,11 @@ final class WebSocketCompressionTest {
     private static final String ECHO = "/ws/echo";
     private static final String EXTENSION = "Sec-WebSocket-Extensions";
 
-    private RunningServer server;
+    private HttpServerFixture server;
 
     @BeforeAll
     void start() {
-        server = new RunningServer(WebSocketSettings.DEFAULTS.echo(true));
+        server = new HttpServerFixture(WebSocketSettings.DEFAULTS.echo(true));
     }
 
     @AfterAll
@@ -42,8 +42,8 @@ final class WebSocketCompressionTest {
         server.close();
     }
 
-    private SocketClient open(String offer) throws IOException {
-        return SocketClient.open(server, ECHO, EXTENSION + ": " + offer);
+    private RawWebSocketClient open(String offer) throws IOException {
+        return RawWebSocketClient.open(server, ECHO, EXTENSION + ": " + offer);
     }
 
     @ParameterizedTest
@@ -71,7 +71,7 @@ final class WebSocketCompressionTest {
                         + " | permessage-deflate; server_no_context_takeover"
             })
     void theFirstOfferThatCanBeKeptIsTaken(String offer, String answer) throws IOException {
-        try (SocketClient client = open(offer)) {
+        try (RawWebSocketClient client = open(offer)) {
             assertThat(client.status()).isEqualTo("101");
             assertThat(client.header(EXTENSION)).isEqualTo(answer);
         }
@@ -80,10 +80,10 @@ final class WebSocketCompressionTest {
     @ParameterizedTest
     @ValueSource(ints = {8, 9, 10, 11, 12, 13, 14, 15})
     void messagesComeBackWhateverTheWindow(int bits) throws Exception {
-        try (SocketClient client = open("permessage-deflate; server_max_window_bits=" + bits)) {
+        try (RawWebSocketClient client = open("permessage-deflate; server_max_window_bits=" + bits)) {
             byte[] content = text(100_000, bits);
             client.send(FIN | TEXT, content);
-            SocketClient.Frame back = client.read();
+            RawWebSocketClient.Frame back = client.read();
             assertThat(back.first()).isEqualTo(FIN | RSV1 | TEXT);
             assertThat(back.payload().length).isLessThan(content.length);
             assertThat(inflate(back.payload())).isEqualTo(content);
@@ -95,7 +95,7 @@ final class WebSocketCompressionTest {
     void aClientsMessagesAreExpanded(String offer) throws Exception {
         boolean takeover = !offer.contains("client_no");
         Deflater deflater = new Deflater(9, true);
-        try (SocketClient client = open(offer)) {
+        try (RawWebSocketClient client = open(offer)) {
             for (int i = 1; i <= 40; i++) {
                 byte[] content = text(i * 997, i % 3);
                 byte[] compressed = deflate(deflater, content);
@@ -105,7 +105,7 @@ final class WebSocketCompressionTest {
                 int half = compressed.length / 2;
                 client.send(RSV1 | TEXT, Arrays.copyOf(compressed, half));
                 client.send(FIN | CONTINUATION, Arrays.copyOfRange(compressed, half, compressed.length));
-                SocketClient.Frame back = client.read();
+                RawWebSocketClient.Frame back = client.read();
                 byte[] said = (back.first() & RSV1) == 0 ? back.payload() : inflate(back.payload());
                 assertThat(said).isEqualTo(content);
                 // One in between that is not compressed changes nothing.
@@ -125,7 +125,7 @@ final class WebSocketCompressionTest {
         deflater.finish();
         int length = deflater.deflate(compressed);
         deflater.end();
-        try (SocketClient client = open("permessage-deflate")) {
+        try (RawWebSocketClient client = open("permessage-deflate")) {
             for (int i = 0; i < 2; i++) {
                 // The padding that makes the removed tail a block again.
                 client.send(FIN | RSV1 | TEXT, Arrays.copyOf(compressed, length + 1));
@@ -139,7 +139,7 @@ final class WebSocketCompressionTest {
         Deflater deflater = new Deflater(9, true);
         byte[] compressed = deflate(deflater, new byte[64 * 1024 * 1024]);
         deflater.end();
-        try (SocketClient client = open("permessage-deflate")) {
+        try (RawWebSocketClient client = open("permessage-deflate")) {
             assertThat(client.send(FIN | RSV1 | BINARY, compressed).readClose()).isEqualTo(1009);
         }
     }
@@ -151,14 +151,14 @@ final class WebSocketCompressionTest {
         for (int i = 0; i < blocks.length; i += 2) {
             blocks[i] = 3;
         }
-        try (SocketClient client = open("permessage-deflate; client_max_window_bits")) {
+        try (RawWebSocketClient client = open("permessage-deflate; client_max_window_bits")) {
             assertThat(client.send(FIN | RSV1 | BINARY, blocks).readClose()).isEqualTo(1007);
         }
     }
 
     @Test
     void whatIsNoDeflateStreamIs1007() throws IOException {
-        try (SocketClient client = open("permessage-deflate")) {
+        try (RawWebSocketClient client = open("permessage-deflate")) {
             byte[] nonsense = {(byte) 0xff, (byte) 0xff, (byte) 0xff, 1, 2, 3};
             assertThat(client.send(FIN | RSV1 | TEXT, nonsense).readClose()).isEqualTo(1007);
         }
@@ -166,7 +166,7 @@ final class WebSocketCompressionTest {
 
     @Test
     void onlyTheFirstFrameOfAMessageSaysThatItIsCompressed() throws IOException {
-        try (SocketClient client = open("permessage-deflate")) {
+        try (RawWebSocketClient client = open("permessage-deflate")) {
             client.send(RSV1 | TEXT, new byte[] {0});
             assertThat(client.send(FIN | RSV1 | CONTINUATION, new byte[] {0}).readClose())
                     .isEqualTo(1002);
@@ -175,7 +175,7 @@ final class WebSocketCompressionTest {
 
     @Test
     void anEmptyMessageMayBeCompressed() throws IOException {
-        try (SocketClient client = open("permessage-deflate")) {
+        try (RawWebSocketClient client = open("permessage-deflate")) {
             assertThat(client.send(FIN | RSV1 | TEXT, new byte[] {0}).readText())
                     .isEmpty();
             assertThat(client.send(FIN | RSV1 | TEXT, new byte[] {2, 0}).readText())

@@ -1,12 +1,12 @@
 package io.synap.server.http;
 
-import static io.synap.server.http.SocketClient.BINARY;
-import static io.synap.server.http.SocketClient.CLOSE;
-import static io.synap.server.http.SocketClient.CONTINUATION;
-import static io.synap.server.http.SocketClient.FIN;
-import static io.synap.server.http.SocketClient.PING;
-import static io.synap.server.http.SocketClient.PONG;
-import static io.synap.server.http.SocketClient.TEXT;
+import static io.synap.server.http.RawWebSocketClient.BINARY;
+import static io.synap.server.http.RawWebSocketClient.CLOSE;
+import static io.synap.server.http.RawWebSocketClient.CONTINUATION;
+import static io.synap.server.http.RawWebSocketClient.FIN;
+import static io.synap.server.http.RawWebSocketClient.PING;
+import static io.synap.server.http.RawWebSocketClient.PONG;
+import static io.synap.server.http.RawWebSocketClient.TEXT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.websocket.WebSocketSettings;
@@ -28,11 +28,11 @@ final class WebSocketFramesTest {
     private static final String ECHO = "/ws/echo";
     private static final byte[] NOTHING = {};
 
-    private RunningServer server;
+    private HttpServerFixture server;
 
     @BeforeAll
     void start() {
-        server = new RunningServer(WebSocketSettings.DEFAULTS.echo(true));
+        server = new HttpServerFixture(WebSocketSettings.DEFAULTS.echo(true));
     }
 
     @AfterAll
@@ -49,9 +49,9 @@ final class WebSocketFramesTest {
     void messagesOfAllLengthsComeBack(int length) throws IOException {
         byte[] content = new byte[length];
         Arrays.fill(content, (byte) '*');
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             assertThat(client.send(FIN | TEXT, content).read().payload()).isEqualTo(content);
-            SocketClient.Frame back = client.send(FIN | BINARY, content).read();
+            RawWebSocketClient.Frame back = client.send(FIN | BINARY, content).read();
             assertThat(back.payload()).isEqualTo(content);
             assertThat(back.opcode()).isEqualTo(BINARY);
         }
@@ -59,10 +59,10 @@ final class WebSocketFramesTest {
 
     @Test
     void fragmentsAreJoinedAndControlFramesMayStandBetween() throws IOException {
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             client.send(TEXT, utf8("a\u00e4").length == 3 ? Arrays.copyOf(utf8("a\u00e4"), 2) : NOTHING);
             client.send(FIN | PING, utf8("between"));
-            SocketClient.Frame pong = client.readFrame();
+            RawWebSocketClient.Frame pong = client.readFrame();
             assertThat(pong.opcode()).isEqualTo(PONG);
             assertThat(pong.text()).isEqualTo("between");
             client.send(CONTINUATION, new byte[] {(byte) 0xa4});
@@ -74,7 +74,7 @@ final class WebSocketFramesTest {
 
     @Test
     void framesMayComeByteByByte() throws IOException {
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             for (byte each : client.frame(FIN | TEXT, utf8("slowly, \u20ac by \ud83d\ude00"))) {
                 client.raw(each);
             }
@@ -99,14 +99,14 @@ final class WebSocketFramesTest {
                 CONTINUATION
             })
     void whatNoFrameMayBeginWithIs1002(int first) throws IOException {
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             assertThat(client.send(first, utf8("xyz")).readClose()).isEqualTo(1002);
         }
     }
 
     @Test
     void aMessageWithinAnotherIs1002() throws IOException {
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             client.send(TEXT, utf8("first"));
             assertThat(client.send(FIN | TEXT, utf8("second")).readClose()).isEqualTo(1002);
         }
@@ -114,7 +114,7 @@ final class WebSocketFramesTest {
 
     @Test
     void aFrameWithoutMaskIs1002() throws IOException {
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             assertThat(client.raw((byte) (FIN | TEXT), (byte) 1, (byte) 'x').readClose())
                     .isEqualTo(1002);
         }
@@ -122,7 +122,7 @@ final class WebSocketFramesTest {
 
     @Test
     void aLengthThatIsNotInItsShortestFormIs1002() throws IOException {
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             byte[] said = {(byte) (FIN | TEXT), (byte) 0xfe, 0, 5, 0, 0, 0, 0};
             assertThat(client.raw(said).readClose()).isEqualTo(1002);
         }
@@ -130,7 +130,7 @@ final class WebSocketFramesTest {
 
     @Test
     void aControlFrameOver125BytesIs1002() throws IOException {
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             assertThat(client.send(FIN | PING, new byte[126]).readClose()).isEqualTo(1002);
         }
     }
@@ -139,7 +139,7 @@ final class WebSocketFramesTest {
     @ValueSource(strings = {"c0", "c1bf", "e08080", "eda080", "f4908080", "f8", "80", "61ff", "e282c0"})
     void textThatIsNotUtf8Is1007AtItsFirstWrongByte(String hex) throws IOException {
         byte[] wrong = java.util.HexFormat.of().parseHex(hex);
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             byte[] frame = client.frame(FIN | TEXT, Arrays.copyOf(wrong, 1000));
             // Only the beginning is sent: the rest need not be waited for.
             client.raw(Arrays.copyOf(frame, frame.length - 1000 + wrong.length));
@@ -149,7 +149,7 @@ final class WebSocketFramesTest {
 
     @Test
     void textThatEndsWithinACharacterIs1007() throws IOException {
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             client.send(TEXT, new byte[] {(byte) 0xe2, (byte) 0x82});
             assertThat(client.send(FIN | CONTINUATION, NOTHING).readClose()).isEqualTo(1007);
         }
@@ -157,7 +157,7 @@ final class WebSocketFramesTest {
 
     @Test
     void aMessageThatIsTooLargeIs1009BeforeItComes() throws IOException {
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             client.send(TEXT, utf8("a part"));
             byte[] said = {(byte) (FIN | CONTINUATION), (byte) 0xff, 0, 0, 0, 0, 0, 0x40, 0, 0, 1, 2, 3, 4};
             assertThat(client.raw(said).readClose()).isEqualTo(1009);
@@ -166,11 +166,11 @@ final class WebSocketFramesTest {
 
     @Test
     void binaryMessagesNeedTheirSubprotocol() throws IOException {
-        try (SocketClient client = SocketClient.open(server, "/ws")) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.send(FIN | BINARY, NOTHING).readClose()).isEqualTo(1003);
         }
-        try (SocketClient client =
-                SocketClient.open(server, "/ws", "Sec-WebSocket-Protocol: other, synap.v1.proto, synap.v1.json")) {
+        try (RawWebSocketClient client =
+                RawWebSocketClient.open(server, "/ws", "Sec-WebSocket-Protocol: other, synap.v1.proto, synap.v1.json")) {
             assertThat(client.header("Sec-WebSocket-Protocol")).isEqualTo("synap.v1.proto");
             assertThat(client.text("{}").readClose()).isEqualTo(1003);
         }
@@ -199,7 +199,7 @@ final class WebSocketFramesTest {
         "65535,1002"
     })
     void closeCodesAreAnsweredIfTheyMayBeSent(int sent, int answered) throws IOException {
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             byte[] payload = {(byte) (sent >> 8), (byte) sent, 'b', 'y', 'e'};
             assertThat(client.send(FIN | CLOSE, payload).readClose()).isEqualTo(answered);
         }
@@ -207,13 +207,13 @@ final class WebSocketFramesTest {
 
     @Test
     void aCloseFrameMayBeEmptyButNotHalfACode() throws IOException {
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             assertThat(client.send(FIN | CLOSE, NOTHING).readClose()).isEqualTo(1005);
         }
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             assertThat(client.send(FIN | CLOSE, new byte[1]).readClose()).isEqualTo(1002);
         }
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             byte[] reason = {3, (byte) 0xe8, (byte) 0xff};
             assertThat(client.send(FIN | CLOSE, reason).readClose()).isEqualTo(1007);
         }
@@ -221,7 +221,7 @@ final class WebSocketFramesTest {
 
     @Test
     void whatFollowsACloseFrameIsPassedOver() throws IOException {
-        try (SocketClient client = SocketClient.open(server, ECHO)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             client.text("before").send(FIN | CLOSE, new byte[] {3, (byte) 0xe8}).text("after");
             assertThat(client.readText()).isEqualTo("before");
             assertThat(client.readClose()).isEqualTo(1000);
@@ -241,7 +241,7 @@ final class WebSocketFramesTest {
         "Origin: http://localhost:3000, 101"
     })
     void handshakesAreCheckedByTheServer(String header, String status) throws IOException {
-        try (SocketClient client = SocketClient.open(server, "/ws", header)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", header)) {
             assertThat(client.status()).isEqualTo(status);
             if (status.equals("426")) {
                 assertThat(client.header("Sec-WebSocket-Version")).isEqualTo("13");
@@ -257,8 +257,8 @@ final class WebSocketFramesTest {
 
     @Test
     void theAnswerToTheKeyIsThatOfTheRfc() throws IOException {
-        try (SocketClient client =
-                SocketClient.open(server, "/api/v1/ws", "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==")) {
+        try (RawWebSocketClient client =
+                RawWebSocketClient.open(server, "/api/v1/ws", "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==")) {
             assertThat(client.header("Sec-WebSocket-Accept")).isEqualTo("s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
         }
     }

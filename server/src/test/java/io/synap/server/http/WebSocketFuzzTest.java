@@ -38,12 +38,12 @@ final class WebSocketFuzzTest {
     @Test
     void nonsenseIsRefusedAndTheServerLivesOn() throws IOException {
         Random random = new Random(SEED);
-        try (RunningServer server = new RunningServer(WebSocketSettings.DEFAULTS)) {
+        try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS)) {
             for (int i = 0; i < ROUNDS; i++) {
                 String[] paths = {"/ws", "/ws/streams/r", "/api/v1/ws", "/ws/kv?keys=*"};
                 String[] extensions = {"X: y", "Sec-WebSocket-Extensions: permessage-deflate"};
-                try (SocketClient client =
-                        SocketClient.open(server, paths[random.nextInt(paths.length)], extensions[random.nextInt(2)])) {
+                try (RawWebSocketClient client =
+                        RawWebSocketClient.open(server, paths[random.nextInt(paths.length)], extensions[random.nextInt(2)])) {
                     int code = play(client, random);
                     assertThat(code).as("seed %d, round %d", SEED, i).isNotEqualTo(1011);
                 }
@@ -53,7 +53,7 @@ final class WebSocketFuzzTest {
     }
 
     /** Sends some frames and a close frame; the code that the server answers with, 0 when it only ends. */
-    private static int play(SocketClient client, Random random) throws IOException {
+    private static int play(RawWebSocketClient client, Random random) throws IOException {
         try {
             for (int i = random.nextInt(12); i > 0; i--) {
                 if (random.nextInt(8) == 0) {
@@ -68,7 +68,7 @@ final class WebSocketFuzzTest {
                     client.text(message(random));
                 }
             }
-            client.send(SocketClient.FIN | SocketClient.CLOSE, new byte[] {3, (byte) 0xe8});
+            client.send(RawWebSocketClient.FIN | RawWebSocketClient.CLOSE, new byte[] {3, (byte) 0xe8});
             client.finish();
             return client.readClose();
         } catch (IOException ended) {

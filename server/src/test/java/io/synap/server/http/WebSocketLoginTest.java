@@ -2,12 +2,12 @@ package io.synap.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.account.AccountChanges.Author;
-import io.synap.server.account.AccountLab;
+import io.synap.server.account.AccountWriter.Author;
+import io.synap.server.account.AccountFixture;
 import io.synap.server.account.User;
 import io.synap.server.command.AccessControl;
-import io.synap.server.security.Grant;
-import io.synap.server.security.SlowLogin;
+import io.synap.server.security.PermissionGrant;
+import io.synap.server.security.DelayedAuthenticator;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -19,16 +19,16 @@ import org.junit.jupiter.api.Test;
 /** The ways by which the client of a WebSocket authenticates. */
 class WebSocketLoginTest {
     private static final String GET = "{\"command\":\"kv.exists\",\"payload\":{\"key\":\"k\"}}";
-    private static final AccountLab lab = AccountLab.withAdministrator();
+    private static final AccountFixture lab = AccountFixture.withAdministrator();
     private static String key = "";
     private static String token = "";
-    private static RunningServer server;
+    private static HttpServerFixture server;
 
     @BeforeAll
     static void start() {
-        key = lab.key(AccountLab.granted("*"), 0);
+        key = lab.key(AccountFixture.granted("*"), 0);
         token = lab.token("anna");
-        server = new RunningServer(new AccessControl(lab.accounts, List.of()));
+        server = new HttpServerFixture(new AccessControl(lab.accounts, List.of()));
     }
 
     @AfterAll
@@ -37,14 +37,14 @@ class WebSocketLoginTest {
         lab.close();
     }
 
-    private static String ask(SocketClient client, String request) throws IOException {
+    private static String ask(RawWebSocketClient client, String request) throws IOException {
         client.text(request);
         return new String(client.read().payload(), StandardCharsets.UTF_8);
     }
 
     @Test
     void theHandshakeHasTheKeyInItsHeader() throws IOException {
-        try (SocketClient client = SocketClient.open(server, "/ws", "Authorization: Bearer " + key)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", "Authorization: Bearer " + key)) {
             assertThat(ask(client, GET)).contains("\"exists\":false");
         }
     }
@@ -52,7 +52,7 @@ class WebSocketLoginTest {
     @Test
     void aPageOffersItsTokenAsSubprotocol() throws IOException {
         String offered = "Sec-WebSocket-Protocol: synap.v1.json, synap.token." + token;
-        try (SocketClient client = SocketClient.open(server, "/ws", offered)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", offered)) {
             assertThat(client.header("Sec-WebSocket-Protocol")).isEqualTo("synap.v1.json");
             assertThat(ask(client, GET)).contains("\"exists\":false");
         }
@@ -60,20 +60,20 @@ class WebSocketLoginTest {
 
     @Test
     void aTokenInTheAddressAuthenticatesToo() throws IOException {
-        try (SocketClient client = SocketClient.open(server, "/ws?access_token=" + token)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws?access_token=" + token)) {
             assertThat(ask(client, GET)).contains("\"exists\":false");
         }
-        assertThat(RunningServer.text(server.send("GET /api/v1/kv/k?access_token=" + key, "")))
+        assertThat(HttpServerFixture.text(server.send("GET /api/v1/kv/k?access_token=" + key, "")))
                 .contains("WRONG_CREDENTIALS");
     }
 
     @Test
     void theFirstMessageAuthenticates() throws IOException {
-        try (SocketClient client = SocketClient.open(server, "/ws")) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(ask(client, GET)).contains("UNAUTHENTICATED");
             assertThat(ask(client, "{\"command\":\"connection.auth\",\"payload\":{\"token\":\"no\"}}"))
                     .contains("WRONG_CREDENTIALS");
-            String credentials = "{\"user\":\"root\",\"password\":\"" + AccountLab.PASSWORD + "\"}";
+            String credentials = "{\"user\":\"root\",\"password\":\"" + AccountFixture.PASSWORD + "\"}";
             assertThat(ask(client, "{\"command\":\"connection.auth\",\"payload\":" + credentials + "}"))
                     .contains("\"success\":true");
             assertThat(ask(client, GET)).contains("\"exists\":false");
@@ -83,8 +83,8 @@ class WebSocketLoginTest {
     @Test
     void aTokenIsRenewedOnTheOpenConnection() throws IOException {
         String late = lab.token("berta");
-        try (SocketClient renewed = SocketClient.open(server, "/ws?access_token=" + late);
-                SocketClient forgotten = SocketClient.open(server, "/ws?access_token=" + late)) {
+        try (RawWebSocketClient renewed = RawWebSocketClient.open(server, "/ws?access_token=" + late);
+                RawWebSocketClient forgotten = RawWebSocketClient.open(server, "/ws?access_token=" + late)) {
             String subscribe = "{\"command\":\"pubsub.subscribe\",\"payload\":{\"topics\":[\"news\"]}}";
             assertThat(ask(renewed, subscribe)).contains("\"success\":true");
             assertThat(ask(forgotten, subscribe)).contains("\"success\":true");
@@ -92,8 +92,8 @@ class WebSocketLoginTest {
             assertThat(ask(renewed, "{\"command\":\"connection.auth\",\"payload\":{\"token\":\"" + next + "\"}}"))
                     .contains("berta");
             lab.clock.advance(Duration.ofMinutes(5));
-            SocketClient.Frame last = forgotten.read();
-            assertThat(last.opcode()).isEqualTo(SocketClient.CLOSE);
+            RawWebSocketClient.Frame last = forgotten.read();
+            assertThat(last.opcode()).isEqualTo(RawWebSocketClient.CLOSE);
             assertThat(last.payload()).startsWith(4401 >> 8, 4401 & 0xff);
             assertThat(ask(renewed, GET)).contains("\"exists\":false");
         }
@@ -101,24 +101,24 @@ class WebSocketLoginTest {
 
     @Test
     void subscriptionsEndWhenTheClientLogsInWithOtherPermissions() throws IOException {
-        String lesser = lab.key(AccountLab.granted("other*"), 0);
-        try (SocketClient client = SocketClient.open(server, "/ws", "Authorization: Bearer " + key)) {
+        String lesser = lab.key(AccountFixture.granted("other*"), 0);
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", "Authorization: Bearer " + key)) {
             assertThat(ask(client, "{\"command\":\"pubsub.subscribe\",\"payload\":{\"topics\":[\"news\"]}}"))
                     .contains("\"success\":true");
             assertThat(ask(client, "{\"command\":\"connection.auth\",\"payload\":{\"token\":\"" + lesser + "\"}}"))
                     .contains("\"success\":true");
-            SocketClient.Frame last = client.read();
-            assertThat(last.opcode()).isEqualTo(SocketClient.CLOSE);
+            RawWebSocketClient.Frame last = client.read();
+            assertThat(last.opcode()).isEqualTo(RawWebSocketClient.CLOSE);
             assertThat(new String(last.payload(), StandardCharsets.UTF_8)).contains("permissions of the client");
         }
     }
 
     @Test
     void aWaitingCommandEndsWhenItsPermissionDoes() throws IOException {
-        User zoe = lab.user("zoe", Grant.of("queue", List.of("read", "configure")));
+        User zoe = lab.user("zoe", PermissionGrant.of("queue", List.of("read", "configure")));
         String auth = "{\"command\":\"connection.auth\",\"payload\":{\"user\":\"zoe\",\"password\":\""
-                + AccountLab.PASSWORD + "\"}}";
-        try (SocketClient client = SocketClient.open(server, "/ws")) {
+                + AccountFixture.PASSWORD + "\"}}";
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(ask(client, auth)).contains("\"success\":true");
             assertThat(ask(client, "{\"command\":\"queue.create\",\"payload\":{\"queue\":\"jobs\"}}"))
                     .contains("\"success\":true");
@@ -130,15 +130,15 @@ class WebSocketLoginTest {
                     .setRights(new Author("root", ""), zoe.name(), List.of("reader"), List.of())
                     .toCompletableFuture()
                     .join();
-            assertThat(client.read().opcode()).isEqualTo(SocketClient.CLOSE);
+            assertThat(client.read().opcode()).isEqualTo(RawWebSocketClient.CLOSE);
         }
     }
 
     @Test
     void aLoginOutlastsThePermissionsOfTheOneBefore() throws IOException {
-        SlowLogin login = new SlowLogin();
-        try (RunningServer slow = new RunningServer(new AccessControl(login, List.of()));
-                SocketClient client = SocketClient.open(slow, "/ws", "Authorization: Bearer key")) {
+        DelayedAuthenticator login = new DelayedAuthenticator();
+        try (HttpServerFixture slow = new HttpServerFixture(new AccessControl(login, List.of()));
+                RawWebSocketClient client = RawWebSocketClient.open(slow, "/ws", "Authorization: Bearer key")) {
             client.command("connection.auth", "{'user':'ann','password':'secret'}");
             login.acceptAfterTheKeyHasChanged();
             assertThat(client.readText()).contains("'success':true");

@@ -16,7 +16,7 @@ import io.synap.protocol.v1.Value;
 import io.synap.server.call.CommandRegistry;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandSpec;
-import io.synap.server.value.JsonInput;
+import io.synap.server.value.BoundedJsonParser;
 import io.synap.server.value.RandomValues;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -55,18 +55,18 @@ final class WebSocketProtoTest {
     }
 
     private static final class JsonSpeaker implements Speaker {
-        private final SocketClient client;
+        private final RawWebSocketClient client;
 
-        JsonSpeaker(SocketClient client) {
+        JsonSpeaker(RawWebSocketClient client) {
             this.client = client;
         }
 
         @Override
         public JsonNode ask(String command, JsonNode payload) throws IOException {
             client.text("{\"command\":\"" + command + "\",\"request_id\":\"r\",\"payload\":" + payload + "}");
-            JsonNode read = JsonInput.read(client.read().payload());
+            JsonNode read = BoundedJsonParser.read(client.read().payload());
             while (!read.has("success")) {
-                read = JsonInput.read(client.read().payload());
+                read = BoundedJsonParser.read(client.read().payload());
             }
             return read.get("success").booleanValue() ? read.get("payload") : read.get("code");
         }
@@ -74,24 +74,24 @@ final class WebSocketProtoTest {
 
     /** A connection that speaks protobuf, by the generated classes. */
     private static final class ProtoSpeaker implements Speaker {
-        private final SocketClient client;
+        private final RawWebSocketClient client;
         private final Deque<ServerMessage> read = new ArrayDeque<>();
         private final List<Event> events = new ArrayList<>();
         private long id = 1L << 40;
 
-        ProtoSpeaker(SocketClient client) {
+        ProtoSpeaker(RawWebSocketClient client) {
             this.client = client;
             assertThat(client.header("Sec-WebSocket-Protocol")).isEqualTo("synap.v1.proto");
         }
 
         void send(ClientFrame frame) throws IOException {
-            client.send(SocketClient.FIN | SocketClient.BINARY, frame.toByteArray());
+            client.send(RawWebSocketClient.FIN | RawWebSocketClient.BINARY, frame.toByteArray());
         }
 
         ServerMessage next() throws IOException {
             while (read.isEmpty()) {
-                SocketClient.Frame frame = client.read();
-                assertThat(frame.opcode()).isEqualTo(SocketClient.BINARY);
+                RawWebSocketClient.Frame frame = client.read();
+                assertThat(frame.opcode()).isEqualTo(RawWebSocketClient.BINARY);
                 read.addAll(ServerFrame.parseFrom(frame.payload()).getMessagesList());
             }
             return read.remove();
@@ -174,22 +174,22 @@ final class WebSocketProtoTest {
         Set<String> asked = new TreeSet<>();
         List<String> wrong = new ArrayList<>();
         int succeeded = 0;
-        try (RunningServer left = new RunningServer();
-                RunningServer right = new RunningServer();
-                SocketClient text = SocketClient.open(left, "/ws");
-                SocketClient binary = SocketClient.open(right, "/ws", SUBPROTOCOL)) {
+        try (HttpServerFixture left = new HttpServerFixture();
+                HttpServerFixture right = new HttpServerFixture();
+                RawWebSocketClient text = RawWebSocketClient.open(left, "/ws");
+                RawWebSocketClient binary = RawWebSocketClient.open(right, "/ws", SUBPROTOCOL)) {
             Speaker json = new JsonSpeaker(text);
             Speaker proto = new ProtoSpeaker(binary);
-            for (String line : CommandScript.lines()) {
+            for (String line : CommandSamples.lines()) {
                 String[] request = line.split(" ", 2);
-                JsonNode payload = JsonInput.read(request[1].replace('\'', '"').getBytes(StandardCharsets.UTF_8));
+                JsonNode payload = BoundedJsonParser.read(request[1].replace('\'', '"').getBytes(StandardCharsets.UTF_8));
                 JsonNode expected = json.ask(request[0], payload);
                 JsonNode got = proto.ask(request[0], payload);
                 asked.add(request[0]);
                 CommandSpec spec = CommandCatalogue.find(request[0]);
                 // A command in a transaction has its result later.
                 if (spec != null && !expected.asText().equals("INVALID_ARGUMENT") && !expected.has("queued")) {
-                    wrong.addAll(Contract.differences(spec, payload, expected));
+                    wrong.addAll(CommandContractChecker.differences(spec, payload, expected));
                 }
                 succeeded += expected.isTextual() && expected.textValue().matches("[A-Z_]{6,}") ? 0 : 1;
                 if (!shown("", got).equals(shown("", expected)) && !request[0].equals("client.list")) {
@@ -202,7 +202,7 @@ final class WebSocketProtoTest {
         CommandRegistry registry = TestRoutes.commands();
         assertThat(registry.names().stream()
                         .filter(name -> !name.contains("subscri") && !name.endsWith("watch") && !name.equals("info"))
-                        .filter(name -> !asked.contains(name) && !CommandScript.isApart(name)))
+                        .filter(name -> !asked.contains(name) && !CommandSamples.isApart(name)))
                 .isEmpty();
     }
 
@@ -217,8 +217,8 @@ final class WebSocketProtoTest {
     @Test
     void keysValuesPayloadsAndNamesAreBytes() throws IOException {
         byte[] odd = {(byte) 0xff, 0, (byte) 0xc3};
-        try (RunningServer server = new RunningServer();
-                SocketClient client = SocketClient.open(server, "/ws", SUBPROTOCOL)) {
+        try (HttpServerFixture server = new HttpServerFixture();
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", SUBPROTOCOL)) {
             ProtoSpeaker proto = new ProtoSpeaker(client);
             proto.send(ClientFrame.newBuilder()
                     .addRequests(
@@ -260,8 +260,8 @@ final class WebSocketProtoTest {
         for (int i = 0; i < large.length; i++) {
             large[i] = (byte) ((i * 31) >> 3);
         }
-        try (RunningServer server = new RunningServer();
-                SocketClient client = SocketClient.open(server, "/ws", SUBPROTOCOL)) {
+        try (HttpServerFixture server = new HttpServerFixture();
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", SUBPROTOCOL)) {
             ProtoSpeaker proto = new ProtoSpeaker(client);
             proto.send(ClientFrame.newBuilder()
                     .addRequests(
@@ -285,8 +285,8 @@ final class WebSocketProtoTest {
 
     @Test
     void eventsFollowTheAnswerOfTheirSubscription() throws IOException {
-        try (RunningServer server = new RunningServer();
-                SocketClient client = SocketClient.open(server, "/ws", SUBPROTOCOL)) {
+        try (HttpServerFixture server = new HttpServerFixture();
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", SUBPROTOCOL)) {
             ProtoSpeaker proto = new ProtoSpeaker(client);
             proto.send(ClientFrame.newBuilder()
                     .addRequests(request(1, "stream.create").putPayload("room", text("s")))
@@ -314,10 +314,10 @@ final class WebSocketProtoTest {
 
     @Test
     void nonsenseIsMalformedAndTheConnectionStays() throws IOException {
-        try (RunningServer server = new RunningServer();
-                SocketClient client = SocketClient.open(server, "/ws", SUBPROTOCOL)) {
+        try (HttpServerFixture server = new HttpServerFixture();
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", SUBPROTOCOL)) {
             ProtoSpeaker proto = new ProtoSpeaker(client);
-            client.send(SocketClient.FIN | SocketClient.BINARY, new byte[] {(byte) 0xff, 1, 2});
+            client.send(RawWebSocketClient.FIN | RawWebSocketClient.BINARY, new byte[] {(byte) 0xff, 1, 2});
             Answer refused = proto.answer();
             assertThat(refused.getId()).isZero();
             assertThat(refused.getCode()).isEqualTo("MALFORMED");

@@ -1,6 +1,6 @@
 package io.synap.server.http;
 
-import static io.synap.server.http.SocketClient.CLOSE;
+import static io.synap.server.http.RawWebSocketClient.CLOSE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
@@ -18,14 +18,14 @@ final class WebSocketSubscriptionsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String EVENT = "{'room':'r','event':'e','data':{'n':%d}}";
 
-    private static JsonNode json(SocketClient client) throws IOException {
+    private static JsonNode json(RawWebSocketClient client) throws IOException {
         return JSON.readTree(client.read().payload());
     }
 
     @Test
     void oneConnectionHasManySubscriptions() throws IOException {
-        try (RunningServer server = new RunningServer(WebSocketSettings.DEFAULTS);
-                SocketClient client = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS);
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.ask("stream.subscribe", "{'room':'r','create':true}"))
                     .contains("'subscription':'s1'");
             assertThat(client.ask("stream.subscribe", "{'room':'r','subscription':'mine'}"))
@@ -51,9 +51,9 @@ final class WebSocketSubscriptionsTest {
 
     @Test
     void noMoreEventsAreSentThanThereIsCreditFor() throws IOException {
-        try (RunningServer server = new RunningServer(WebSocketSettings.DEFAULTS);
-                SocketClient client = SocketClient.open(server, "/ws");
-                SocketClient publisher = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS);
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws");
+                RawWebSocketClient publisher = RawWebSocketClient.open(server, "/ws")) {
             client.ask("stream.subscribe", "{'room':'r','create':true,'credit':2}");
             for (int i = 0; i < 5; i++) {
                 publisher.ask("stream.publish", EVENT.formatted(i));
@@ -73,8 +73,8 @@ final class WebSocketSubscriptionsTest {
     void thousandsOfSubscriptionsAndNotOneMore() throws IOException {
         WebSocketSettings settings =
                 new WebSocketSettings(true, 1 << 20, 32L << 20, 64L << 20, 3_000, 64, 30_000, 90_000, 120_000, false);
-        try (RunningServer server = new RunningServer(settings);
-                SocketClient client = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(settings);
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             client.ask("stream.subscribe", "{'room':'r','create':true}");
             for (int i = 1; i < 3_000; i++) {
                 assertThat(client.ask("stream.subscribe", "{'room':'r'}")).contains("'success':true");
@@ -91,9 +91,9 @@ final class WebSocketSubscriptionsTest {
 
     @Test
     void aPathSubscribesAtOnce() throws IOException {
-        try (RunningServer server = new RunningServer(WebSocketSettings.DEFAULTS)) {
+        try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS)) {
             server.ask("POST /api/v1/command", "{'command':'stream.create','payload':{'room':'r'}}");
-            try (SocketClient client = SocketClient.open(server, "/ws/streams/r?from=first&credit=5")) {
+            try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws/streams/r?from=first&credit=5")) {
                 assertThat(client.readText()).startsWith("{'type':'connected','room':'r'");
                 client.command("stream.publish", EVENT.formatted(1));
                 List<String> kinds = List.of(
@@ -101,7 +101,7 @@ final class WebSocketSubscriptionsTest {
                         json(client).path("type").asText("answer"));
                 assertThat(kinds).containsExactlyInAnyOrder("answer", "event");
             }
-            try (SocketClient client = SocketClient.open(server, "/stream/r/ws/reader?from_offset=0")) {
+            try (RawWebSocketClient client = RawWebSocketClient.open(server, "/stream/r/ws/reader?from_offset=0")) {
                 assertThat(client.readText()).startsWith("{'type':'connected'").contains("'subscriber_id':'reader'");
                 assertThat(json(client).path("data").isArray()).isTrue();
             }
@@ -110,15 +110,15 @@ final class WebSocketSubscriptionsTest {
 
     @Test
     void aPathThatCannotSubscribeIsClosedWithTheStatus() throws IOException {
-        try (RunningServer server = new RunningServer(WebSocketSettings.DEFAULTS)) {
-            try (SocketClient client = SocketClient.open(server, "/ws/streams/none")) {
+        try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS)) {
+            try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws/streams/none")) {
                 assertThat(client.status()).isEqualTo("101");
-                SocketClient.Frame frame = client.read();
+                RawWebSocketClient.Frame frame = client.read();
                 assertThat(frame.opcode()).isEqualTo(CLOSE);
                 assertThat(frame.closeCode()).isEqualTo(4404);
                 assertThat(frame.text()).endsWith("no such room");
             }
-            try (SocketClient client = SocketClient.open(server, "/ws/streams/none?form=first")) {
+            try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws/streams/none?form=first")) {
                 assertThat(client.readClose()).isEqualTo(4400);
             }
         }
@@ -129,9 +129,9 @@ final class WebSocketSubscriptionsTest {
         int events = 4_000;
         WebSocketSettings settings =
                 new WebSocketSettings(true, 1 << 20, 256L << 10, 64L << 20, 100, 64, 30_000, 90_000, 120_000, false);
-        try (RunningServer server = new RunningServer(settings);
-                SocketClient slow = SocketClient.openNarrow(server.port(), "/ws");
-                SocketClient publisher = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(settings);
+                RawWebSocketClient slow = RawWebSocketClient.openNarrow(server.port(), "/ws");
+                RawWebSocketClient publisher = RawWebSocketClient.open(server, "/ws")) {
             slow.ask("stream.subscribe", "{'room':'r','create':true}");
             String data = "x".repeat(4_000);
             long most = 0;
@@ -155,11 +155,11 @@ final class WebSocketSubscriptionsTest {
     void thoseWhoReadAreNotHeldUpByThoseWhoDoNot() throws Exception {
         WebSocketSettings settings =
                 new WebSocketSettings(true, 1 << 20, 1 << 20, 1 << 20, 100, 64, 30_000, 90_000, 120_000, false);
-        try (RunningServer server = new RunningServer(settings);
-                SocketClient one = SocketClient.openNarrow(server.port(), "/ws");
-                SocketClient other = SocketClient.openNarrow(server.port(), "/ws");
-                SocketClient reader = SocketClient.open(server, "/ws");
-                SocketClient publisher = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(settings);
+                RawWebSocketClient one = RawWebSocketClient.openNarrow(server.port(), "/ws");
+                RawWebSocketClient other = RawWebSocketClient.openNarrow(server.port(), "/ws");
+                RawWebSocketClient reader = RawWebSocketClient.open(server, "/ws");
+                RawWebSocketClient publisher = RawWebSocketClient.open(server, "/ws")) {
             one.ask("stream.subscribe", "{'room':'r','create':true}");
             other.ask("stream.subscribe", "{'room':'r'}");
             int events = 4_000;
@@ -189,8 +189,8 @@ final class WebSocketSubscriptionsTest {
 
     @Test
     void whatIsNotSubscribedToCannotBeEnded() throws IOException {
-        try (RunningServer server = new RunningServer(WebSocketSettings.DEFAULTS);
-                SocketClient client = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS);
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             for (String command : List.of(
                     "subscription.close",
                     "stream.unsubscribe",
@@ -207,19 +207,19 @@ final class WebSocketSubscriptionsTest {
 
     @Test
     void aStormOfReconnectsLeavesNothingBehind() throws Exception {
-        try (RunningServer server = new RunningServer(WebSocketSettings.DEFAULTS);
-                SocketClient steady = SocketClient.open(server, "/ws")) {
+        try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS);
+                RawWebSocketClient steady = RawWebSocketClient.open(server, "/ws")) {
             steady.ask("stream.subscribe", "{'room':'r','create':true}");
             for (int round = 0; round < 20; round++) {
-                List<SocketClient> all = new ArrayList<>();
+                List<RawWebSocketClient> all = new ArrayList<>();
                 for (int i = 0; i < 40; i++) {
-                    SocketClient client = SocketClient.open(server, "/ws/streams/r");
+                    RawWebSocketClient client = RawWebSocketClient.open(server, "/ws/streams/r");
                     all.add(client);
                     if (i % 2 == 0) {
                         client.command("stream.publish", EVENT.formatted(i));
                     }
                 }
-                for (SocketClient each : all) {
+                for (RawWebSocketClient each : all) {
                     each.drop();
                 }
             }

@@ -3,14 +3,14 @@ package io.synap.server.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.engine.Engine;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.server.kv.RateLimit.Taken;
 import io.synap.server.node.MemoryBudget;
-import io.synap.server.node.Node;
-import io.synap.server.value.NativeText;
+import io.synap.server.node.DataNode;
+import io.synap.server.value.NativeByteString;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.time.Instant;
@@ -30,16 +30,16 @@ final class RateLimitTest {
     private static final long MILLI = 1_000_000;
 
     private long now = 1_700_000_000_000L;
-    private final Engine engine = new Engine(new EngineOptions(42, AccessTracking.LRU, 1 << 20));
-    private final Node node = new Node(
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.LRU, 1 << 20));
+    private final DataNode node = new DataNode(
             engine,
             null,
             false,
             new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             ((InstantSource) () -> Instant.ofEpochMilli(now)).withZone(ZoneOffset.UTC),
             new SplittableRandom(1));
-    private final KvCommands commands = new KvCommands(node.newAccess());
-    private final NativeText key = new NativeText().set("limiter");
+    private final KvService commands = new KvService(node.newAccess());
+    private final NativeByteString key = new NativeByteString().set("limiter");
 
     @AfterEach
     void close() {
@@ -132,7 +132,7 @@ final class RateLimitTest {
             List<Future<Integer>> all = new ArrayList<>();
             for (int thread = 0; thread < 4; thread++) {
                 all.add(threads.submit(() -> {
-                    KvCommands own = new KvCommands(node.newAccess());
+                    KvService own = new KvService(node.newAccess());
                     int count = 0;
                     for (int i = 0; i < 5_000; i++) {
                         count += own.take(key, limit, 1).allowed() ? 1 : 0;

@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle;
 
-import static io.synap.server.logs.FakeProvider.KEY;
+import static io.synap.server.logs.FakeAiProvider.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,7 +16,7 @@ import io.synap.analysis.store.AiSettings;
 import io.synap.server.Eventually;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.logs.FakeProvider;
+import io.synap.server.logs.FakeAiProvider;
 import io.synap.server.process.RespClient;
 import io.synap.server.tracing.Tracing;
 import java.io.IOException;
@@ -94,7 +94,7 @@ class AiKeysTest {
 
     @Test
     void keyIsInNoAnswerLogOrTraceAlsoIfTheProviderRepeatsIt() throws Exception {
-        FakeProvider.Model model = FakeProvider.newModel()
+        FakeAiProvider.Model model = FakeAiProvider.newModel()
                 .fail(500, "{\"error\":{\"message\":\"no access for " + KEY + "\"}}")
                 .fail(200, "data: {\"choices\":\"" + KEY + "\"}\n\n")
                 .fail(200, "data: " + KEY + "\n\n")
@@ -109,7 +109,7 @@ class AiKeysTest {
                 "server.event_loops=1",
                 "logs.ai.attempts=1",
                 "logs.ai.default_providers=[openai]",
-                FakeProvider.setting(model.name()));
+                FakeAiProvider.setting(model.name()));
         InMemorySpanExporter spans = InMemorySpanExporter.create();
         Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         Level before = root.getLevel();

@@ -3,9 +3,9 @@ package io.synap.server.lifecycle;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
-import io.synap.server.logs.LogServer;
+import io.synap.server.logs.LogServerFixture;
 import io.synap.server.mcp.McpClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ final class CancelledToolTest {
     private static final String ADMIN_KEY = "the-key-of-the-administrator-0123456789";
     private static final String QUEUE = "waited";
 
-    private static McpClient reader(LogServer server) {
+    private static McpClient reader(LogServerFixture server) {
         String body = "{\"name\":\"assistant\",\"permissions\":[{\"resource\":\"queue:*\",\"action\":\"read\"}]}";
         String secret = server.post("/api/v1/auth/keys", body, "authorization", "Bearer " + ADMIN_KEY)
                 .ok()
@@ -29,14 +29,14 @@ final class CancelledToolTest {
         return McpClient.at(server.port(), "authorization", "Bearer " + secret);
     }
 
-    private static void awaitWaiters(LogServer server, int count) {
-        int shard = Slots.shardOf(QUEUE.getBytes(UTF_8));
+    private static void awaitWaiters(LogServerFixture server, int count) {
+        int shard = HashSlots.shardOf(QUEUE.getBytes(UTF_8));
         Eventually.until(() -> server.server().storage().node().waiters().count(shard) == count);
     }
 
-    private static CompletableFuture<LogServer.Answer> waitingReceive(LogServer server, McpClient client) {
+    private static CompletableFuture<LogServerFixture.Answer> waitingReceive(LogServerFixture server, McpClient client) {
         awaitWaiters(server, 0);
-        CompletableFuture<LogServer.Answer> answer = client.send(
+        CompletableFuture<LogServerFixture.Answer> answer = client.send(
                 "tools/call", Map.of("name", "queue_receive", "arguments", Map.of("queue", QUEUE, "wait_ms", 300_000)));
         awaitWaiters(server, 1);
         return answer;
@@ -50,19 +50,19 @@ final class CancelledToolTest {
 
     @Test
     void onlyItsCallerCancelsAWaitAndTheNextMessageStays(@TempDir Path folder) throws IOException {
-        try (LogServer server = LogServer.start(
+        try (LogServerFixture server = LogServerFixture.start(
                 "logs.enabled=false", "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), ADMIN_KEY))) {
             McpClient admin = McpClient.at(server.port(), "authorization", "Bearer " + ADMIN_KEY);
             McpClient own = reader(server);
             admin.call("queue_create", "queue", QUEUE);
 
-            CompletableFuture<LogServer.Answer> served = waitingReceive(server, own);
+            CompletableFuture<LogServerFixture.Answer> served = waitingReceive(server, own);
             cancel(reader(server), McpClient.ID);
             cancel(own, McpClient.ID + 1);
             admin.call("queue_publish", "queue", QUEUE, "payload", "first");
             assertThat(served.join().text()).contains("first");
 
-            CompletableFuture<LogServer.Answer> cancelled = waitingReceive(server, own);
+            CompletableFuture<LogServerFixture.Answer> cancelled = waitingReceive(server, own);
             // The node counts the waiter a moment before the call can be cancelled.
             Eventually.untilAskingRarely(() -> {
                 cancel(own, McpClient.ID);

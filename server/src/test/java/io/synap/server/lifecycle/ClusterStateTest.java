@@ -3,10 +3,10 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.Ports;
+import io.synap.server.TestPorts;
 import io.synap.server.config.ConfigSource;
 import io.synap.server.node.FeatureLevel;
-import io.synap.server.node.Role;
+import io.synap.server.node.ReplicationRole;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,26 +32,26 @@ class ClusterStateTest {
     Path folder;
 
     private final List<String> nodes = new ArrayList<>();
-    private final List<ProgramServer> members = new ArrayList<>();
+    private final List<InProcessServerFixture> members = new ArrayList<>();
     private final JsonClient http = new JsonClient();
 
     @AfterEach
     void stop() {
-        members.forEach(ProgramServer::close);
+        members.forEach(InProcessServerFixture::close);
         http.close();
     }
 
     @Test
     void whatIsSetThroughOneMemberHoldsOnAll() throws Exception {
         for (int i = 0; i <= VOTERS; i++) {
-            nodes.add("n" + i + "@127.0.0.1:" + Ports.free());
+            nodes.add("n" + i + "@127.0.0.1:" + TestPorts.free());
         }
         startNext();
         startNext();
         startNext();
         Eventually.until(() -> members.stream().allMatch(each -> level(each).allows(FeatureLevel.MAX)));
         members.removeLast().close();
-        ProgramServer follower = members.get(1 - members.indexOf(leader()));
+        InProcessServerFixture follower = members.get(1 - members.indexOf(leader()));
         aChangeWaitsForTheFeatureLevel(follower);
         onlyReplicatedSettingsReachTheLeader(follower);
         aReloadCommitsOnlyEditedValues(follower);
@@ -60,7 +60,7 @@ class ClusterStateTest {
         tokensAndSettingsSurviveALeaderChangeAndARestart();
     }
 
-    private void aChangeWaitsForTheFeatureLevel(ProgramServer follower) throws IOException {
+    private void aChangeWaitsForTheFeatureLevel(InProcessServerFixture follower) throws IOException {
         // The missing member holds the level back.
         level(leader()).confirm(3);
         level(leader()).raise(3);
@@ -77,7 +77,7 @@ class ClusterStateTest {
         awaitOnAll(EVENTS, "AK");
     }
 
-    private void onlyReplicatedSettingsReachTheLeader(ProgramServer follower) {
+    private void onlyReplicatedSettingsReachTheLeader(InProcessServerFixture follower) {
         assertThat(follower.redis("CONFIG", "SET", EVENTS, "KEA", "slowlog-max-len", "7"))
                 .isEqualTo("OK");
         assertSetting(follower, EVENTS, "AKE");
@@ -92,7 +92,7 @@ class ClusterStateTest {
         assertSetting(leader(), POLICY, "allkeys-lru");
     }
 
-    private void aReloadCommitsOnlyEditedValues(ProgramServer follower) throws IOException {
+    private void aReloadCommitsOnlyEditedValues(InProcessServerFixture follower) throws IOException {
         Files.writeString(file(members.indexOf(follower)), "memory:\n  policy: volatile-ttl\n");
         follower.server().reload();
         assertSetting(follower, EVENTS, "AKE");
@@ -122,12 +122,12 @@ class ClusterStateTest {
     }
 
     private void tokensAndSettingsSurviveALeaderChangeAndARestart() throws Exception {
-        ProgramServer former = leader();
+        InProcessServerFixture former = leader();
         String login = "{\"username\":\"root\",\"password\":\"a-long-password\"";
         former.ask("POST /auth/users " + login + ",\"roles\":[\"admin\"]}");
         String token =
                 former.ask("POST /auth/login " + login + "}").path("token").asText();
-        for (ProgramServer each : members) {
+        for (InProcessServerFixture each : members) {
             Eventually.holds(
                     () -> http.ask(each.server(), token, "GET /api/v1/config").has("settings"));
         }
@@ -136,14 +136,14 @@ class ClusterStateTest {
         Eventually.until(() -> !leads(former));
         assertAcceptsAndNotifies(leader(), token);
 
-        members.reversed().forEach(ProgramServer::close);
+        members.reversed().forEach(InProcessServerFixture::close);
         // Alone, it has only its own folder.
-        ProgramServer restarted = start(members.indexOf(former) == 0 ? 1 : 0);
+        InProcessServerFixture restarted = start(members.indexOf(former) == 0 ? 1 : 0);
         members.add(restarted);
         assertAcceptsAndNotifies(restarted, token);
     }
 
-    private void assertAcceptsAndNotifies(ProgramServer member, String token) throws Exception {
+    private void assertAcceptsAndNotifies(InProcessServerFixture member, String token) throws Exception {
         assertThat(http.ask(member.server(), token, "GET /api/v1/config").toString())
                 .contains("\"value\":\"KEA\",\"source\":\"cluster\"");
     }
@@ -152,7 +152,7 @@ class ClusterStateTest {
         members.add(start(members.size()));
     }
 
-    private ProgramServer start(int number) throws IOException {
+    private InProcessServerFixture start(int number) throws IOException {
         Path data = folder.resolve("n" + number);
         boolean spare = number == VOTERS;
         ConfigSource source = new ConfigSource(
@@ -168,32 +168,32 @@ class ClusterStateTest {
                         "cluster.node=n" + number,
                         "cluster.spare=" + spare,
                         "cluster.nodes=" + (spare ? nodes : nodes.subList(0, VOTERS))));
-        return new ProgramServer(_ -> SynapServer.start(source.load()), data);
+        return new InProcessServerFixture(_ -> SynapServer.start(source.load()), data);
     }
 
     private Path file(int number) {
         return folder.resolve("n" + number + ".yml");
     }
 
-    private ProgramServer leader() {
+    private InProcessServerFixture leader() {
         Eventually.until(() -> members.stream().anyMatch(ClusterStateTest::leads));
         return members.stream().filter(ClusterStateTest::leads).findFirst().orElseThrow();
     }
 
-    private static FeatureLevel level(ProgramServer member) {
+    private static FeatureLevel level(InProcessServerFixture member) {
         return TestServer.node(member.server()).featureLevel();
     }
 
-    private static boolean leads(ProgramServer member) {
-        return TestServer.node(member.server()).role() == Role.PRIMARY;
+    private static boolean leads(InProcessServerFixture member) {
+        return TestServer.node(member.server()).role() == ReplicationRole.PRIMARY;
     }
 
-    private static void assertSetting(ProgramServer member, String name, String value) {
+    private static void assertSetting(InProcessServerFixture member, String name, String value) {
         assertThat(member.redis("CONFIG", "GET", name)).isEqualTo(List.of(name, value));
     }
 
     private void awaitOnAll(String name, String value) {
-        for (ProgramServer each : members) {
+        for (InProcessServerFixture each : members) {
             Eventually.untilAskingRarely(() -> List.of(name, value).equals(each.redis("CONFIG", "GET", name)));
         }
     }

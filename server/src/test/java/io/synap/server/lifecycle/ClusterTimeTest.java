@@ -3,11 +3,11 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.Ports;
+import io.synap.server.TestPorts;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.node.Role;
+import io.synap.server.node.ReplicationRole;
 import io.synap.server.process.RespClient;
-import io.synap.server.time.NodeTime;
+import io.synap.server.time.NodeClock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -41,7 +41,7 @@ class ClusterTimeTest {
     void start() throws IOException {
         List<String> nodes = new ArrayList<>();
         for (int i = 0; i < MEMBERS; i++) {
-            nodes.add("n" + i + "@127.0.0.1:" + Ports.free());
+            nodes.add("n" + i + "@127.0.0.1:" + TestPorts.free());
         }
         for (int i = 0; i < MEMBERS; i++) {
             SynapConfig config = SynapConfig.load(
@@ -64,12 +64,12 @@ class ClusterTimeTest {
         servers.forEach(SynapServer::close);
     }
 
-    private static NodeTime time(SynapServer server) {
+    private static NodeClock time(SynapServer server) {
         return server.storage().node().time();
     }
 
     private boolean leads(SynapServer server) {
-        return server.storage().node().role() == Role.PRIMARY;
+        return server.storage().node().role() == ReplicationRole.PRIMARY;
     }
 
     /** Waits for a leader whose time the others have taken over. */

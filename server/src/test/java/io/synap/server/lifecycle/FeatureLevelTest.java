@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.synap.server.Eventually;
-import io.synap.server.LateMajority;
-import io.synap.server.account.NodeAccounts;
+import io.synap.server.DelayedQuorum;
+import io.synap.server.account.RecordAccountStore;
 import io.synap.server.node.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ class FeatureLevelTest {
 
     @Test
     void aLevelThatIsNotUnderstoodStopsTheServer() throws IOException {
-        assumeFalse(LateMajority.EVERYWHERE, "with a late majority no use raises the level");
+        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
         SynapServer server = start();
         FeatureLevel level = server.storage().node().featureLevel();
         assertThat(level.get()).isEqualTo(1);
@@ -41,7 +41,7 @@ class FeatureLevelTest {
         }
         Eventually.until(() -> level.allows(2));
         assertThat(level.get()).isEqualTo(2);
-        new NodeAccounts(server.storage().node())
+        new RecordAccountStore(server.storage().node())
                 .write("role/r", 0, "{\"grants\":[{\"resource\":\"replay:a\",\"actions\":[\"write\"]}]}")
                 .toCompletableFuture()
                 .join();

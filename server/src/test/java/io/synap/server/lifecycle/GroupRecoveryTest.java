@@ -2,17 +2,17 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.topic.GroupState;
-import io.synap.engine.topic.GroupState.MemberState;
+import io.synap.engine.topic.ExclusiveGroupState;
+import io.synap.engine.topic.ExclusiveGroupState.MemberState;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.TopicOperation.PartitionOffset;
 import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.protocol.operation.TopicOperation.Strategy;
-import io.synap.replication.clock.KeptTime;
+import io.synap.replication.clock.PersistedClock;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.process.RespClient;
-import io.synap.server.topic.TopicCommands;
+import io.synap.server.topic.TopicService;
 import io.synap.server.topic.TopicLimits;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,9 +45,9 @@ class GroupRecoveryTest {
 
     private void survives(boolean snapshot) throws Exception {
         SynapServer server = SynapServer.start(config());
-        GroupState before;
+        ExclusiveGroupState before;
         try (RespClient client = new RespClient(server.respPort())) {
-            TopicCommands commands = commands(server);
+            TopicService commands = commands(server);
             commands.createTopic(TOPIC, 3, new Settings(null, null, null, null));
             commands.groups().create(GROUP, Source.TOPIC, TOPIC, 3, Strategy.STICKY, SESSION_MILLIS);
             long generation = commands.groups().join(GROUP, MEMBER, 0, 0);
@@ -60,13 +60,13 @@ class GroupRecoveryTest {
             server.close();
         }
         // The node is away for longer than the session. Without this file it goes by the wall clock, as after a reboot.
-        Files.deleteIfExists(folder.resolve("data").resolve(KeptTime.NAME));
+        Files.deleteIfExists(folder.resolve("data").resolve(PersistedClock.NAME));
         Clock later = Clock.offset(Clock.systemUTC(), Duration.ofMillis(2 * SESSION_MILLIS));
         long started = later.millis();
         SynapServer again = SynapServer.start(config(), later);
         try {
-            TopicCommands commands = commands(again);
-            GroupState after = commands.groups().get(GROUP);
+            TopicService commands = commands(again);
+            ExclusiveGroupState after = commands.groups().get(GROUP);
             assertThat(after.generation()).isEqualTo(before.generation());
             assertThat(after.committed()).isEqualTo(before.committed());
             MemberState member = after.members().getFirst();
@@ -88,7 +88,7 @@ class GroupRecoveryTest {
         try (RespClient client = new RespClient(server.respPort())) {
             client.call("XADD", "ledger", "*", "n", "1");
             client.call("XADD", "kept", "*", "n", "1");
-            TopicCommands commands = commands(server);
+            TopicService commands = commands(server);
             commands.groups().create(GROUP, Source.ROOM, room, 1, Strategy.RANGE, SESSION_MILLIS);
             commands.groups().create(MEMBER, Source.ROOM, other, 1, Strategy.RANGE, SESSION_MILLIS);
             assertThat(client.call("DEL", "ledger", "none")).isEqualTo(1L);
@@ -99,7 +99,7 @@ class GroupRecoveryTest {
         }
         SynapServer again = SynapServer.start(config());
         try {
-            TopicCommands commands = commands(again);
+            TopicService commands = commands(again);
             assertThat(commands.find(room)).isNull();
             assertThat(commands.groups().find(GROUP)).isNull();
             assertThat(commands.groups().find(MEMBER)).isNotNull();
@@ -108,8 +108,8 @@ class GroupRecoveryTest {
         }
     }
 
-    private static TopicCommands commands(SynapServer server) {
-        return new TopicCommands(server.storage().node().newAccess(), TopicLimits.DEFAULTS);
+    private static TopicService commands(SynapServer server) {
+        return new TopicService(server.storage().node().newAccess(), TopicLimits.DEFAULTS);
     }
 
     private SynapConfig config() {

@@ -3,10 +3,10 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.Ports;
+import io.synap.server.TestPorts;
 import io.synap.server.node.FeatureLevel;
-import io.synap.server.node.Node;
-import io.synap.server.node.Role;
+import io.synap.server.node.DataNode;
+import io.synap.server.node.ReplicationRole;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.net.URI;
@@ -39,7 +39,7 @@ class LeadershipTransferTest {
     private static final String KEY = "key-of-the-administrator";
     private static final List<String> VOTERS = List.of("n1", "n2", "n3");
     private static final List<String> NODES = new ArrayList<>();
-    private static final Map<String, ProgramServer> MEMBERS = new TreeMap<>();
+    private static final Map<String, InProcessServerFixture> MEMBERS = new TreeMap<>();
 
     @TempDir
     static Path folder;
@@ -57,17 +57,17 @@ class LeadershipTransferTest {
 
     @AfterAll
     static void stop() {
-        MEMBERS.values().forEach(ProgramServer::close);
+        MEMBERS.values().forEach(InProcessServerFixture::close);
     }
 
     private static void addAddress(String name) throws IOException {
-        NODES.add(name + "@127.0.0.1:" + Ports.free());
+        NODES.add(name + "@127.0.0.1:" + TestPorts.free());
     }
 
     private static void start(String name) throws IOException {
         MEMBERS.put(
                 name,
-                new ProgramServer(
+                new InProcessServerFixture(
                         folder.resolve(name),
                         "auth.admin_key_file=" + folder.resolve("key"),
                         "memory.max=64mb",
@@ -78,17 +78,17 @@ class LeadershipTransferTest {
                         "cluster.nodes=" + NODES));
     }
 
-    private static ProgramServer member(String name) {
+    private static InProcessServerFixture member(String name) {
         return Objects.requireNonNull(MEMBERS.get(name));
     }
 
-    private static Node node(String name) {
+    private static DataNode node(String name) {
         return member(name).server().storage().node();
     }
 
     private static Optional<String> leader() {
         return MEMBERS.keySet().stream()
-                .filter(name -> node(name).role() == Role.PRIMARY)
+                .filter(name -> node(name).role() == ReplicationRole.PRIMARY)
                 .findFirst();
     }
 
@@ -158,7 +158,7 @@ class LeadershipTransferTest {
         try (RespClient script = connect(leader)) {
             script.send("EVAL", "while true do end", "1", "key");
             script.flush();
-            Eventually.until(() -> node(leader).holds().isAnyHeld());
+            Eventually.until(() -> node(leader).longScriptLocks().isAnyHeld());
 
             String response = post("drain", "{'node':'" + leader + "'}");
             call(leader, "SCRIPT KILL");
@@ -195,7 +195,7 @@ class LeadershipTransferTest {
         assertThat(call(small, "DBSIZE")).isEqualTo(keys);
 
         start(large);
-        Eventually.until(() -> node(large).role() == Role.PRIMARY);
+        Eventually.until(() -> node(large).role() == ReplicationRole.PRIMARY);
         assertThat(call(large, "DBSIZE")).isEqualTo(keys);
     }
 
@@ -215,7 +215,7 @@ class LeadershipTransferTest {
     @Order(6)
     void replicaNeedsASecretAndASpareDoesNot() throws Exception {
         String leader = awaitLeader();
-        try (ProgramServer replica = new ProgramServer(
+        try (InProcessServerFixture replica = new InProcessServerFixture(
                 folder.resolve("replica"), "replication.follow=127.0.0.1:" + call(leader, "REPLCONF SYNAP-PORT"))) {
             Eventually.untilAskingRarely(
                     () -> replica.ask("GET /api/v1/replication").toString().matches(".*(secret|streaming).*"));

@@ -3,10 +3,10 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import io.synap.analysis.store.LogCounters;
+import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.server.Eventually;
-import io.synap.server.LateMajority;
-import io.synap.server.logs.LogServer;
+import io.synap.server.DelayedQuorum;
+import io.synap.server.logs.LogServerFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -23,17 +23,17 @@ class LogLifecycleTest {
 
     /** Without a command, which would start the analysis. */
     private static void awaitProcessed(SynapServer server, long lines) {
-        LogCounters counters = TestServer.logs(server).counters();
+        LogAnalysisCounters counters = TestServer.logs(server).counters();
         Eventually.until(() -> counters.processed.sum() == lines);
     }
 
-    private LogServer start(String name, String setting) {
-        return LogServer.start("persistence.enabled=true", "persistence.dir=" + folder.resolve(name), setting);
+    private LogServerFixture start(String name, String setting) {
+        return LogServerFixture.start("persistence.enabled=true", "persistence.dir=" + folder.resolve(name), setting);
     }
 
     @Test
     void itStartsWithTheServerOnlyIfThereAreProjects() {
-        try (LogServer first = start("data", "logs.worker_threads=0")) {
+        try (LogServerFixture first = start("data", "logs.worker_threads=0")) {
             assertThat(first.get("/api/v1/streams").status()).isEqualTo(200);
             assertThat(first.get("/shared/x").code()).isEqualTo("SHARE_NOT_FOUND");
             assertThat(TestServer.logs(first.server()).isUsed()).isFalse();
@@ -41,16 +41,16 @@ class LogLifecycleTest {
             var _ = first.post("/api/v1/projects", "{\"id\":\"a\"}").ok();
             var _ = first.post(LINES, "one\ntwo\n").ok();
         }
-        try (LogServer second = start("data", "logs.worker_threads=1")) {
+        try (LogServerFixture second = start("data", "logs.worker_threads=1")) {
             awaitProcessed(second.server(), 2);
         }
     }
 
     @Test
     void aReplicaReadsAndTakesOverWhenItIsPromoted() throws IOException {
-        assumeFalse(LateMajority.EVERYWHERE, "with a late majority no write waits for replicas");
-        try (LogServer primary = start("primary", "logs.worker_threads=0");
-                ProgramServer replica = new ProgramServer(folder.resolve("replica"), "resp.enabled=false")) {
+        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no write waits for replicas");
+        try (LogServerFixture primary = start("primary", "logs.worker_threads=0");
+                InProcessServerFixture replica = new InProcessServerFixture(folder.resolve("replica"), "resp.enabled=false")) {
             int port = primary.get("/api/v1/replication").ok().path("port").asInt();
             var _ = primary.post("/api/v1/projects", "{\"id\":\"a\"}").ok();
             assertThat(primary.post(LINES + "?replicas=1&replicas_timeout_ms=1", "one\n")
@@ -78,7 +78,7 @@ class LogLifecycleTest {
 
     @Test
     void itCanBeSwitchedOff() {
-        try (LogServer server = LogServer.start("logs.enabled=false")) {
+        try (LogServerFixture server = LogServerFixture.start("logs.enabled=false")) {
             assertThat(server.get("/api/v1/projects").toString())
                     .startsWith("501")
                     .contains("logs.enabled");

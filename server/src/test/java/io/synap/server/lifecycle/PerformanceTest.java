@@ -8,7 +8,7 @@ import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.process.RespClient;
 import io.synap.server.sentry.FakeSentry;
-import io.synap.server.shards.JsonSocket;
+import io.synap.server.shards.JsonWebSocketClient;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
@@ -110,7 +110,7 @@ class PerformanceTest {
         server = SynapServer.start(config("pubsub.subscriptions_max=1", "persistence.enabled=false"));
         int port = TestServer.httpPort(server);
         try (HttpClient http = HttpClient.newHttpClient();
-                JsonSocket socket = new JsonSocket(http, port, "/ws", null);
+                JsonWebSocketClient socket = new JsonWebSocketClient(http, port, "/ws", null);
                 RespClient resp = new RespClient(server.respPort())) {
             socket.ask("pubsub.subscribe", "{'channels':['a']}");
             socket.ask("no.such_command", "{}");

@@ -234,7 +234,7 @@ class QueueServerTest {
     }
 
     @Test
-    void figuresOfQueuesAreShownUnderABoundedNumberOfNames() throws Exception {
+    void queueMetricsHaveBoundedCardinality() throws Exception {
         SynapServer server = TestServer.start(config("persistence.enabled=false", "metrics.names_max=1"));
         try (RespClient client = new RespClient(server.respPort())) {
             for (String command : List.of(

@@ -2,9 +2,9 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.Engine;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.Shard;
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.process.RespClient;
 import java.nio.file.Path;
@@ -118,9 +118,9 @@ class RecoveryTest {
     }
 
     private static List<ShardState> stateOf(SynapServer server) {
-        Engine engine = server.storage().engine();
+        StorageEngine engine = server.storage().engine();
         List<ShardState> states = new ArrayList<>();
-        for (int i = 0; i < Slots.SHARDS; i++) {
+        for (int i = 0; i < HashSlots.SHARDS; i++) {
             Shard shard = engine.shard(i);
             shard.lock();
             try {

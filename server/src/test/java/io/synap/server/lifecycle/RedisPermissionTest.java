@@ -3,15 +3,15 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.server.account.AccountChanges;
-import io.synap.server.account.AccountLab;
+import io.synap.server.account.AccountWriter;
+import io.synap.server.account.AccountFixture;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandFlag;
 import io.synap.server.command.CommandSpec;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.process.RespClient;
-import io.synap.server.security.Grant;
+import io.synap.server.security.PermissionGrant;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -84,10 +84,10 @@ class RedisPermissionTest {
                         "resp.port=0",
                         "pubsub.notify_keyspace_events=KEA"));
         server = TestServer.start(config);
-        AccountChanges changes = server.accounts().changes();
-        AccountChanges.Author by = new AccountChanges.Author("test", "");
-        List<Grant> others = AccountLab.granted("other*");
-        List<Grant> all = AccountLab.granted("*");
+        AccountWriter changes = server.accounts().changes();
+        AccountWriter.Author by = new AccountWriter.Author("test", "");
+        List<PermissionGrant> others = AccountFixture.granted("other*");
+        List<PermissionGrant> all = AccountFixture.granted("*");
         changes.createUser(by, "admin", PASSWORD, List.of("admin"), List.of())
                 .toCompletableFuture()
                 .join();
@@ -99,7 +99,7 @@ class RedisPermissionTest {
                                         "keys",
                                         PASSWORD,
                                         List.of(),
-                                        List.of(Grant.of("kv", List.of("read", "write"))))
+                                        List.of(PermissionGrant.of("kv", List.of("read", "write"))))
                                 .toCompletableFuture(),
                         changes.createUser(
                                         by,
@@ -107,12 +107,12 @@ class RedisPermissionTest {
                                         PASSWORD,
                                         List.of(),
                                         List.of(
-                                                Grant.of("pubsub", List.of("read")),
-                                                Grant.of("kv:heard*", List.of("read"))))
+                                                PermissionGrant.of("pubsub", List.of("read")),
+                                                PermissionGrant.of("kv:heard*", List.of("read"))))
                                 .toCompletableFuture(),
                         changes.createUser(by, "right", PASSWORD, List.of(), all)
                                 .toCompletableFuture(),
-                        changes.createKey(by, new AccountChanges.NewKey("key", "", others, List.of(), 0))
+                        changes.createKey(by, new AccountWriter.NewKey("key", "", others, List.of(), 0))
                                 .thenAccept(created -> key = created.secret())
                                 .toCompletableFuture())
                 .join();
@@ -305,9 +305,9 @@ class RedisPermissionTest {
 
     @Test
     void aSubscriberIsDisconnectedWhenItsPermissionsEnd() throws IOException {
-        AccountChanges changes = server.accounts().changes();
-        AccountChanges.Author by = new AccountChanges.Author("test", "");
-        changes.createUser(by, "leaving", PASSWORD, List.of(), AccountLab.granted("*"))
+        AccountWriter changes = server.accounts().changes();
+        AccountWriter.Author by = new AccountWriter.Author("test", "");
+        changes.createUser(by, "leaving", PASSWORD, List.of(), AccountFixture.granted("*"))
                 .toCompletableFuture()
                 .join();
         try (RespClient client = client("leaving")) {

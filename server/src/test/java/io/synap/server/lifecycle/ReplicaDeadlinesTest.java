@@ -2,8 +2,8 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.replication.clock.KeptTime;
-import io.synap.replication.files.DiskFiles;
+import io.synap.replication.clock.PersistedClock;
+import io.synap.replication.files.DiskFileStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,22 +32,22 @@ class ReplicaDeadlinesTest {
     @ValueSource(longs = {100, -100})
     void aClockSkewShiftsNothingAlsoAfterAPromotionAndARestart(long skewMillis) throws Exception {
         List<String> expected;
-        try (ProgramServer primary = primary(skewMillis);
-                ProgramServer replica = replicaOf(primary)) {
+        try (InProcessServerFixture primary = primary(skewMillis);
+                InProcessServerFixture replica = replicaOf(primary)) {
             expected = times(primary);
             assertThat(times(replica)).isEqualTo(expected);
             assertThat(replica.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
             assertThat(times(replica)).isEqualTo(expected);
         }
-        try (ProgramServer restarted = new ProgramServer(folder.resolve("two"), SMALL_FILES)) {
+        try (InProcessServerFixture restarted = new InProcessServerFixture(folder.resolve("two"), SMALL_FILES)) {
             assertThat(times(restarted)).isEqualTo(expected);
         }
     }
 
     @Test
     void aPromotionKeepsDurationsIfTheClocksAreFarApart() throws Exception {
-        try (ProgramServer primary = primary(HOUR);
-                ProgramServer replica = replicaOf(primary)) {
+        try (InProcessServerFixture primary = primary(HOUR);
+                InProcessServerFixture replica = replicaOf(primary)) {
             assertThat(times(replica)).isEqualTo(times(primary));
             assertThat(replica.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
             assertThat((Long) replica.redis("TTL", "key")).isBetween(500L, 601L);
@@ -57,11 +57,11 @@ class ReplicaDeadlinesTest {
     }
 
     /** Its clock was set by an hour since its first start. */
-    private ProgramServer primary(long skewMillis) throws IOException {
+    private InProcessServerFixture primary(long skewMillis) throws IOException {
         Path data = Files.createDirectories(folder.resolve("one"));
-        new KeptTime("", 0, -HOUR).write(new DiskFiles(), data);
+        new PersistedClock("", 0, -HOUR).write(new DiskFileStore(), data);
         Clock clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(skewMillis));
-        ProgramServer primary = new ProgramServer(config -> SynapServer.start(config, clock), data, SMALL_FILES);
+        InProcessServerFixture primary = new InProcessServerFixture(config -> SynapServer.start(config, clock), data, SMALL_FILES);
         primary.redis("SET", "key", "1", "EX", "600");
         primary.redis("HSET", "hash", "field", "1");
         primary.redis("EXPIRE", "hash", "600");
@@ -71,14 +71,14 @@ class ReplicaDeadlinesTest {
         return primary;
     }
 
-    private ProgramServer replicaOf(ProgramServer primary) throws IOException {
-        ProgramServer replica =
-                new ProgramServer(folder.resolve("two"), SMALL_FILES, "replication.follow=" + primary.address());
+    private InProcessServerFixture replicaOf(InProcessServerFixture primary) throws IOException {
+        InProcessServerFixture replica =
+                new InProcessServerFixture(folder.resolve("two"), SMALL_FILES, "replication.follow=" + primary.address());
         replica.awaitCopyOf(primary);
         return replica;
     }
 
-    private static List<String> times(ProgramServer server) {
+    private static List<String> times(InProcessServerFixture server) {
         List<String> times = new ArrayList<>();
         for (String path : List.of("kv/key/ttl", "kv/hash/ttl", "queues/jobs/messages/1", "streams/room/events")) {
             String reply = server.ask("GET /api/v1/" + path).toString();

@@ -44,13 +44,13 @@ class ReplicationServerTest {
     @TempDir
     Path folder;
 
-    private ProgramServer one;
-    private ProgramServer two;
+    private InProcessServerFixture one;
+    private InProcessServerFixture two;
 
     @BeforeEach
     void start() throws IOException {
-        one = new ProgramServer(folder.resolve("one"));
-        two = new ProgramServer(folder.resolve("two"));
+        one = new InProcessServerFixture(folder.resolve("one"));
+        two = new InProcessServerFixture(folder.resolve("two"));
         one.redis("SET", "a", "1");
     }
 
@@ -60,7 +60,7 @@ class ReplicationServerTest {
         one.close();
     }
 
-    private static JsonNode follow(ProgramServer server, String address) {
+    private static JsonNode follow(InProcessServerFixture server, String address) {
         return server.ask("POST /api/v1/replication/follow {\"address\": \"" + address + "\"}");
     }
 
@@ -153,7 +153,7 @@ class ReplicationServerTest {
     void aReplicaPublishesTheNotificationsOfItsPrimary() throws IOException {
         two.close();
         // Its log is hardly ever synced, and notifications do not wait for that.
-        two = new ProgramServer(folder.resolve("two"), "persistence.fsync=os");
+        two = new InProcessServerFixture(folder.resolve("two"), "persistence.fsync=os");
         followWithRedis();
         try (RespClient primary = subscribed(one);
                 RespClient replica = subscribed(two)) {
@@ -172,7 +172,7 @@ class ReplicationServerTest {
         }
     }
 
-    private static RespClient subscribed(ProgramServer server) throws IOException {
+    private static RespClient subscribed(InProcessServerFixture server) throws IOException {
         assertThat(server.redis("CONFIG", "SET", "notify-keyspace-events", "EA"))
                 .isEqualTo("OK");
         RespClient subscriber = new RespClient(server.respPort());
@@ -214,7 +214,7 @@ class ReplicationServerTest {
     }
 
     /** The error that REPLICAOF answers. */
-    private static String refusal(ProgramServer server, String address) {
+    private static String refusal(InProcessServerFixture server, String address) {
         int colon = address.lastIndexOf(':');
         Object reply = server.redis("REPLICAOF", address.substring(0, colon), address.substring(colon + 1));
         return reply instanceof ErrorReply(String message) ? message : "no error: " + reply;
@@ -230,7 +230,7 @@ class ReplicationServerTest {
                 .asText()
                 .equals(name));
         two.awaitCopyOf(one);
-        try (ProgramServer other = new ProgramServer(folder.resolve("other"), "replication.name=two")) {
+        try (InProcessServerFixture other = new InProcessServerFixture(folder.resolve("other"), "replication.name=two")) {
             assertThat(refusal(other, one.address())).contains("another replica has the name two");
         }
     }
@@ -255,7 +255,7 @@ class ReplicationServerTest {
     @Test
     void aServerStartsWithoutItsPortForReplicas() throws IOException {
         String taken = one.address().replaceFirst(".*:", "");
-        try (ProgramServer third = new ProgramServer(folder.resolve("third"), "replication.port=" + taken)) {
+        try (InProcessServerFixture third = new InProcessServerFixture(folder.resolve("third"), "replication.port=" + taken)) {
             assertThat(third.redis("SET", "a", "1")).isEqualTo("OK");
             assertThat(refusal(two, "127.0.0.1:" + third.respPort())).contains("it accepts no replicas");
         }
@@ -264,7 +264,7 @@ class ReplicationServerTest {
     @Test
     void aPrimaryThatStopsLetsItsReplicaCatchUp() throws IOException {
         one.close();
-        one = new ProgramServer(folder.resolve("one"), "replication.bytes_per_second_max=1mb");
+        one = new InProcessServerFixture(folder.resolve("one"), "replication.bytes_per_second_max=1mb");
         followWithRedis();
         String large = "x".repeat(500_000);
         for (int i = 0; i < 5; i++) {
@@ -293,9 +293,9 @@ class ReplicationServerTest {
     @Test
     void aServerWithAccountsOrWithoutALogSaysWhyItRefusesReplicas() throws IOException {
         Path key = Files.writeString(folder.resolve("key"), "key-of-the-administrator");
-        try (ProgramServer guarded = new ProgramServer(folder.resolve("guarded"), "auth.admin_key_file=" + key);
+        try (InProcessServerFixture guarded = new InProcessServerFixture(folder.resolve("guarded"), "auth.admin_key_file=" + key);
                 RespClient administrator = new RespClient(guarded.respPort());
-                ProgramServer memory = new ProgramServer(folder.resolve("memory"), "persistence.enabled=false")) {
+                InProcessServerFixture memory = new InProcessServerFixture(folder.resolve("memory"), "persistence.enabled=false")) {
             assertThat(administrator.call("AUTH", "key-of-the-administrator")).isEqualTo("OK");
 
             assertThat(refusal(two, "127.0.0.1:" + administrator.call("REPLCONF", "SYNAP-PORT")))
@@ -307,7 +307,7 @@ class ReplicationServerTest {
     @Test
     void aReplicaCountsTheKeysThatItsPrimaryEvicts() throws IOException {
         one.close();
-        one = new ProgramServer(folder.resolve("one"), "memory.max=16mb", "memory.policy=allkeys-lru");
+        one = new InProcessServerFixture(folder.resolve("one"), "memory.max=16mb", "memory.policy=allkeys-lru");
         followWithRedis();
         for (int i = 0; i < 100; i++) {
             assertThat(one.redis("SET", "large" + i, "x".repeat(250_000))).isEqualTo("OK");
@@ -332,7 +332,7 @@ class ReplicationServerTest {
     @Test
     void aServerWithoutItsDataCannotBecomeAPrimary() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ProgramServer empty = new ProgramServer(
+                InProcessServerFixture empty = new InProcessServerFixture(
                         folder.resolve("empty"), "replication.follow=127.0.0.1:" + silent.getLocalPort())) {
             assertThat(empty.ask("GET /api/v1/replication").path("role").asText())
                     .isEqualTo("loading");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
 import io.synap.server.process.RespClient.ErrorReply;
-import io.synap.server.tls.TestAuthority;
+import io.synap.server.tls.TestCertificateAuthority;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
@@ -33,43 +33,43 @@ class ReplicationTlsTest {
     @TempDir
     Path folder;
 
-    private TestAuthority authority;
+    private TestCertificateAuthority authority;
 
     @BeforeEach
     void issueCertificates() throws Exception {
-        authority = new TestAuthority(folder);
+        authority = new TestCertificateAuthority(folder);
         authority.issue("primary", DAYS);
         authority.issue("replica", DAYS);
     }
 
-    private ProgramServer start(String name, TestAuthority issuer, String... settings) throws IOException {
+    private InProcessServerFixture start(String name, TestCertificateAuthority issuer, String... settings) throws IOException {
         List<String> all = new ArrayList<>(List.of(
                 "tls.replication=true",
                 "tls.certificate=" + issuer.file(name + ".crt"),
                 "tls.key=" + issuer.file(name + ".key"),
                 "tls.primary_ca=" + authority.authority()));
         all.addAll(List.of(settings));
-        return new ProgramServer(folder.resolve("data-" + name), all.toArray(String[]::new));
+        return new InProcessServerFixture(folder.resolve("data-" + name), all.toArray(String[]::new));
     }
 
-    private static @Nullable Object follow(ProgramServer replica, String host, ProgramServer primary) {
+    private static @Nullable Object follow(InProcessServerFixture replica, String host, InProcessServerFixture primary) {
         return replica.redis("REPLICAOF", host, primary.address().replaceFirst(".*:", ""));
     }
 
-    private static String refusal(ProgramServer replica, String host, ProgramServer primary) {
+    private static String refusal(InProcessServerFixture replica, String host, InProcessServerFixture primary) {
         return follow(replica, host, primary) instanceof ErrorReply(String message) ? message : "no error";
     }
 
     @Test
     void aReplicaRefusesAWrongCertificate() throws Exception {
-        TestAuthority other = new TestAuthority(Files.createDirectory(folder.resolve("other")));
+        TestCertificateAuthority other = new TestCertificateAuthority(Files.createDirectory(folder.resolve("other")));
         other.issue("unknown", DAYS);
         authority.issue("expired", Duration.ofDays(-1));
-        try (ProgramServer replica = start("replica", authority);
-                ProgramServer primary = start("primary", authority);
-                ProgramServer unknown = start("unknown", other);
-                ProgramServer expired = start("expired", authority);
-                ProgramServer plain = new ProgramServer(folder.resolve("plain"))) {
+        try (InProcessServerFixture replica = start("replica", authority);
+                InProcessServerFixture primary = start("primary", authority);
+                InProcessServerFixture unknown = start("unknown", other);
+                InProcessServerFixture expired = start("expired", authority);
+                InProcessServerFixture plain = new InProcessServerFixture(folder.resolve("plain"))) {
             // The certificates are for localhost.
             assertThat(refusal(replica, "127.0.0.1", primary)).contains("its certificate is refused", "127.0.0.1");
             assertThat(refusal(replica, "localhost", unknown)).contains("its certificate is refused: Signature");
@@ -81,12 +81,12 @@ class ReplicationTlsTest {
 
     @Test
     void aReplicaShowsItsCertificateIfThePrimaryAsks() throws Exception {
-        try (ProgramServer primary = start(
+        try (InProcessServerFixture primary = start(
                         "primary",
                         authority,
                         "tls.client_certificates=required",
                         "tls.client_ca=" + authority.authority());
-                ProgramServer replica = start("replica", authority)) {
+                InProcessServerFixture replica = start("replica", authority)) {
             primary.redis("SET", "a", "1");
             assertThat(follow(replica, "localhost", primary)).isEqualTo("OK");
             replica.awaitCopyOf(primary);
@@ -96,7 +96,7 @@ class ReplicationTlsTest {
 
     @Test
     void replicasGetARenewedCertificate() throws Exception {
-        try (ProgramServer primary = start("primary", authority)) {
+        try (InProcessServerFixture primary = start("primary", authority)) {
             int port = Integer.parseInt(primary.address().replaceFirst(".*:", ""));
             BigInteger first = serial(port);
             authority.issue("primary", DAYS);

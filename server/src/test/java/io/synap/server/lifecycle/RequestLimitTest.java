@@ -9,7 +9,7 @@ import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandSpec;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.process.RespClient;
-import io.synap.server.quota.RequestClass;
+import io.synap.server.quota.RateLimitClass;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.net.URI;
@@ -116,7 +116,7 @@ final class RequestLimitTest {
     @Test
     void commandsThatSearchEverythingAreExpensive() {
         assertThat(CommandCatalogue.ALL.stream()
-                        .filter(each -> each.requestClass() == RequestClass.EXPENSIVE)
+                        .filter(each -> each.requestClass() == RateLimitClass.EXPENSIVE)
                         .map(CommandSpec::name))
                 .contains(
                         "kv.keys",

@@ -139,7 +139,7 @@ class StreamMetricsTest {
     }
 
     @Test
-    void namesOfRoomsThatAreNotThereGetNoFigures() throws Exception {
+    void missingRoomsGetNoMetrics() throws Exception {
         redis("XLEN a1", "XREAD BLOCK 1 STREAMS a2 $", "XTRIM a3 MAXLEN 1", "XDEL a4 1-1", "XACK a5 g 1-1");
         redis("XADD a6 NOMKSTREAM * f v", "XRANGE a7 - +", "XADD a8 0-0 f v");
         http("POST", "/stream/a9/publish", "{'event':'e'}");

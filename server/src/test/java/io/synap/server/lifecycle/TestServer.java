@@ -1,17 +1,17 @@
 package io.synap.server.lifecycle;
 
-import io.synap.replication.log.AgreedLog;
+import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.OperationLog;
-import io.synap.server.Folders;
-import io.synap.server.LateMajority;
-import io.synap.server.call.logs.LogService;
+import io.synap.server.TempDirectories;
+import io.synap.server.DelayedQuorum;
+import io.synap.server.call.logs.LogAnalysisService;
 import io.synap.server.command.AccessControl;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.node.FeatureLevel;
-import io.synap.server.node.Node;
-import io.synap.server.node.Role;
+import io.synap.server.node.DataNode;
+import io.synap.server.node.ReplicationRole;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -23,7 +23,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
-/** Starts whole servers for tests; each has a {@link LateMajority} if all shall have one. No state. */
+/** Starts whole servers for tests; each has a {@link DelayedQuorum} if all shall have one. No state. */
 public final class TestServer {
     private TestServer() {}
 
@@ -47,11 +47,11 @@ public final class TestServer {
         return Integer.parseInt(httpAddress(server).replaceFirst(".*:", ""));
     }
 
-    public static Node node(SynapServer server) {
+    public static DataNode node(SynapServer server) {
         return server.storage().node();
     }
 
-    public static LogService logs(SynapServer server) {
+    public static LogAnalysisService logs(SynapServer server) {
         return server.logs().service();
     }
 
@@ -67,7 +67,7 @@ public final class TestServer {
             throws IOException {
         SynapConfig config = loaded.config();
         // The time of a cluster does not follow a clock that a test sets.
-        if (!LateMajority.EVERYWHERE
+        if (!DelayedQuorum.EVERYWHERE
                 || !clock.equals(Clock.systemUTC())
                 || config.cluster().enabled()
                 || config.replication().follow().isPresent()) {
@@ -92,7 +92,7 @@ public final class TestServer {
             throws IOException {
         Map<String, Object> member =
                 new HashMap<>(Map.of("cluster.enabled", true, "cluster.nodes", List.of("n1@127.0.0.1:1")));
-        Path own = loaded.config().persistence().enabled() ? null : Folders.temporary("late-majority");
+        Path own = loaded.config().persistence().enabled() ? null : TempDirectories.temporary("late-majority");
         if (own != null) {
             member.putAll(Map.of("persistence.enabled", true, "persistence.dir", own));
         }
@@ -102,16 +102,16 @@ public final class TestServer {
                 rules,
                 tracing,
                 (config, group, storage, copies, telemetry, ports, restart, features) -> {
-                    AgreedLog log = Objects.requireNonNull(storage.agreed());
-                    Node node = storage.node();
+                    ReplicatedLog log = Objects.requireNonNull(storage.replicatedLog());
+                    DataNode node = storage.node();
                     // As a member does, see Membership.
-                    log.onDeposed(reason -> Thread.ofVirtual().start(() -> {
-                        node.become(Role.LOADING);
+                    log.onStepDown(reason -> Thread.ofVirtual().start(() -> {
+                        node.become(ReplicationRole.LOADING);
                         restart.run();
                     }));
-                    LateMajority majority = LateMajority.lead(log, entriesMax.getAsInt(), agreed);
+                    DelayedQuorum majority = DelayedQuorum.lead(log, entriesMax.getAsInt(), agreed);
                     node.featureLevel().confirm(FeatureLevel.MAX);
-                    node.become(Role.PRIMARY);
+                    node.become(ReplicationRole.PRIMARY);
                     return majority;
                 });
     }

@@ -12,7 +12,7 @@ import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
-import io.synap.server.Attempts;
+import io.synap.server.TimingRetries;
 import io.synap.server.Eventually;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
@@ -220,7 +220,7 @@ class TracedRequestsTest {
     @Test
     void aPipelineOfTheRedisProtocolIsOneSpan() {
         // A connection that has used up its time slice continues in another span.
-        Attempts.untilOnePasses(_ -> assertPipelineIsOneSpan());
+        TimingRetries.untilOnePasses(_ -> assertPipelineIsOneSpan());
     }
 
     private void assertPipelineIsOneSpan() {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
-import io.synap.server.node.RequestMemory;
+import io.synap.server.node.RequestHeapBudget;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.net.URI;
@@ -28,7 +28,7 @@ final class HeapLimitTest {
     private static SynapServer server;
     private static String address;
 
-    private final TestHeap heap = new TestHeap();
+    private final FakeHeap heap = new FakeHeap();
 
     @BeforeAll
     static void start() throws IOException {
@@ -70,13 +70,13 @@ final class HeapLimitTest {
         HeapLimit.confirm();
         heap.collected(55, 3);
         HeapLimit.confirm();
-        assertThat(HeapLimit.withheldBytes()).isEqualTo(15 * TestHeap.MB);
+        assertThat(HeapLimit.withheldBytes()).isEqualTo(15 * FakeHeap.MB);
         assertThat(heap.fullCollections()).isEqualTo(1);
     }
 
     @Test
-    void aMemberOfAClusterHasRoomForItsLog() {
-        try (TestHeap ofMember = new TestHeap(true)) {
+    void aClusterMemberHasHeapForItsLog() {
+        try (FakeHeap ofMember = new FakeHeap(true)) {
             ofMember.collected(63, 0);
             assertThat(HeapLimit.isReached()).isFalse();
             ofMember.collected(69, 0);
@@ -103,7 +103,7 @@ final class HeapLimitTest {
                         .build()) {
             prepare(redis, http);
             heap.collected(61, 0);
-            long before = Limit.HEAP.count();
+            long before = LimitHitCounter.HEAP.count();
             for (String command : List.of(
                     "QCREATE other",
                     "XADD other * a b",
@@ -128,14 +128,14 @@ final class HeapLimitTest {
             assertThat(firstAnswer(http, "/ws/streams/r", "")).contains("heap");
             assertThat(firstAnswer(http, "/ws", "{'command':'presence.join','payload':{'room':'r','member':'m'}}"))
                     .contains("heap");
-            assertThat(Limit.HEAP.count() - before).isEqualTo(19);
+            assertThat(LimitHitCounter.HEAP.count() - before).isEqualTo(19);
             useWhatExists(redis, http);
         }
     }
 
     @Test
     void aLongReplyNeedsMemoryOfRequests() throws Exception {
-        RequestMemory memory = RequestMemory.OF_PROCESS;
+        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
         try (RespClient redis = new RespClient(server.respPort());
                 HttpClient http = HttpClient.newBuilder()
                         .version(HttpClient.Version.HTTP_1_1)
@@ -149,7 +149,7 @@ final class HeapLimitTest {
             try {
                 assertThat(send(http, request("kv"))).contains("OVERLOADED");
             } finally {
-                memory.give(others);
+                memory.release(others);
             }
             assertThat(send(http, request("kv"))).hasSizeGreaterThan(500_000);
             assertThat(send(http, request("kv").header("Accept-Encoding", "gzip")))

@@ -187,7 +187,7 @@ class LoggingTest {
         OutputStreamAppender<ILoggingEvent> lines = new OutputStreamAppender<>();
         lines.setOutputStream(output);
         context.reset();
-        Logging.addQueue(context, new Outputs(context, config(settings)).started(lines));
+        Logging.addQueue(context, new LogOutputFactory(context, config(settings)).started(lines));
         Logging.setLevels(context, config(settings));
     }
 

@@ -4,14 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.analysis.ai.Ai;
-import io.synap.analysis.notification.Outside;
-import io.synap.analysis.store.LogCounters;
-import io.synap.analysis.store.LogStore;
+import io.synap.analysis.ai.AiGateway;
+import io.synap.analysis.notification.OutboundTransport;
+import io.synap.analysis.store.LogAnalysisCounters;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.server.Eventually;
 import io.synap.server.account.SteppedClock;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.lifecycle.LogWiring;
+import io.synap.server.lifecycle.LogAnalysisWiring;
 import io.synap.server.telemetry.LogAnalysisMetrics;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -42,17 +42,17 @@ class AiGuardsTest {
             "logs.ai.providers={ai: {type: compatible, url: 'https://ai.example/v1', model: m, input_price: 2,"
                     + " output_price: 10}}";
 
-    private final LogServer server = LogServer.shared();
+    private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();
     private final SteppedClock clock = new SteppedClock();
-    private final LogCounters counters = new LogCounters();
+    private final LogAnalysisCounters counters = new LogAnalysisCounters();
     private final LogAnalysisMetrics metrics = new LogAnalysisMetrics(counters);
     private final Network network = new Network();
-    private Ai ai = with();
+    private AiGateway ai = with();
 
     private record Sent(String address, Map<String, String> headers, long nanos, CompletableFuture<?> end) {}
 
-    private static final class Network implements Outside {
+    private static final class Network implements OutboundTransport {
         final List<Sent> sent = new CopyOnWriteArrayList<>();
         volatile List<String> addresses = List.of("192.0.2.7");
         volatile Function<Receiver, CompletableFuture<?>> answer = text("OK");
@@ -82,7 +82,7 @@ class AiGuardsTest {
         }
     }
 
-    private static Function<Outside.Receiver, CompletableFuture<?>> reply(int status, String wait, String body) {
+    private static Function<OutboundTransport.Receiver, CompletableFuture<?>> reply(int status, String wait, String body) {
         return to -> {
             to.head(status, Map.of("retry-after", wait));
             to.body(body.getBytes(UTF_8));
@@ -90,8 +90,8 @@ class AiGuardsTest {
         };
     }
 
-    private static Function<Outside.Receiver, CompletableFuture<?>> text(String text) {
-        return reply(200, "", ProviderEvents.text("openai", text) + ProviderEvents.end("openai", false));
+    private static Function<OutboundTransport.Receiver, CompletableFuture<?>> text(String text) {
+        return reply(200, "", AiStreamEventSamples.text("openai", text) + AiStreamEventSamples.end("openai", false));
     }
 
     /** The provider answers when the test completes the result. */
@@ -101,28 +101,28 @@ class AiGuardsTest {
         return release;
     }
 
-    private Ai with(String... sets) {
+    private AiGateway with(String... sets) {
         List<String> all =
                 new ArrayList<>(List.of(PROVIDER, "logs.ai.default_providers=[ai]", "logs.ai.retry_delay_millis=0"));
         all.addAll(List.of(sets));
-        LogStore shared = server.store();
-        var settings = LogWiring.settings(SynapConfig.load(null, Map.of(), all), 0, Optional.empty());
-        return new Ai(
-                new LogStore(shared.client(), shared.catalogue(), settings, shared.capacity(), counters, clock),
+        LogProjectStore shared = server.store();
+        var settings = LogAnalysisWiring.settings(SynapConfig.load(null, Map.of(), all), 0, Optional.empty());
+        return new AiGateway(
+                new LogProjectStore(shared.client(), shared.catalogue(), settings, shared.capacity(), counters, clock),
                 network);
     }
 
-    private Ai.Answer ask(String id, String question, BooleanSupplier isGone) throws IOException {
-        return ai.ask(id, "", List.of(Ai.Message.user(question)), new Ai.Options(100, false, isGone), _ -> {});
+    private AiGateway.Answer ask(String id, String question, BooleanSupplier isGone) throws IOException {
+        return ai.generate(id, "", List.of(AiGateway.Message.user(question)), new AiGateway.Options(100, false, isGone), _ -> {});
     }
 
-    private Ai.Answer ask(String question) throws IOException {
+    private AiGateway.Answer ask(String question) throws IOException {
         return ask(project, question, () -> false);
     }
 
     /** Returns when the call waits. */
-    private FutureTask<Ai.Answer> begin(String question, BooleanSupplier isGone) {
-        FutureTask<Ai.Answer> call = new FutureTask<>(() -> ask(project, question, isGone));
+    private FutureTask<AiGateway.Answer> begin(String question, BooleanSupplier isGone) {
+        FutureTask<AiGateway.Answer> call = new FutureTask<>(() -> ask(project, question, isGone));
         Thread thread = Thread.ofPlatform().start(call);
         Eventually.until(() -> thread.getState() == Thread.State.TIMED_WAITING
                 && List.of(thread.getStackTrace()).toString().contains("Question.await"));
@@ -159,7 +159,7 @@ class AiGuardsTest {
 
         clock.advance(Duration.ofSeconds(30));
         CompletableFuture<Boolean> release = hold();
-        FutureTask<Ai.Answer> probe = begin("probe", () -> false);
+        FutureTask<AiGateway.Answer> probe = begin("probe", () -> false);
         fails("circuit breaker is open");
         release.complete(true);
         assertThat(probe.get().text()).isEqualTo("OK");
@@ -178,7 +178,7 @@ class AiGuardsTest {
     @Test
     void earlierCallDoesNotCloseTheBreakerAndCancelledProbeDoesNotBlockIt() throws Exception {
         CompletableFuture<Boolean> release = hold();
-        FutureTask<Ai.Answer> earlier = begin("earlier", () -> false);
+        FutureTask<AiGateway.Answer> earlier = begin("earlier", () -> false);
         open();
         release.complete(true);
         assertThat(earlier.get().text()).isEqualTo("OK");
@@ -204,7 +204,7 @@ class AiGuardsTest {
         network.answer = text("OK");
         network.sent.clear();
 
-        assertThat(List.of(ask("first"), ask("second"))).noneMatch(Ai.Answer::cached);
+        assertThat(List.of(ask("first"), ask("second"))).noneMatch(AiGateway.Answer::cached);
         for (int i = 0; i < 6; i++) {
             fails("has used its 54 tokens of this day");
         }
@@ -221,7 +221,7 @@ class AiGuardsTest {
         limitDailyTokens(100);
         network.answer = _ -> new CompletableFuture<>();
         AtomicBoolean isGone = new AtomicBoolean();
-        FutureTask<Ai.Answer> running = begin("running", isGone::get);
+        FutureTask<AiGateway.Answer> running = begin("running", isGone::get);
         fails("has used its 100 tokens");
         isGone.set(true);
         assertThatThrownBy(running::get).hasRootCauseMessage("the client has left");
@@ -231,7 +231,7 @@ class AiGuardsTest {
     @Test
     void tokensThatTheProviderDoesNotReportAreEstimated() throws IOException {
         limitDailyTokens(300);
-        network.answer = reply(200, "", ProviderEvents.text("openai", "word ".repeat(300)) + "data: [DONE]\n\n");
+        network.answer = reply(200, "", AiStreamEventSamples.text("openai", "word ".repeat(300)) + "data: [DONE]\n\n");
         assertThat(ask("long").outputTokens()).isZero();
         fails("has used its 300 tokens");
     }
@@ -239,7 +239,7 @@ class AiGuardsTest {
     @Test
     void aByteOrderMarkDoesNotHideTheFirstEvent() throws IOException {
         String first = "\uFEFFdata: {\"choices\":[{\"delta\":{\"content\":\"first \"}}]}\n\n";
-        network.answer = reply(200, "", first + ProviderEvents.text("openai", "second") + "data: [DONE]\n\n");
+        network.answer = reply(200, "", first + AiStreamEventSamples.text("openai", "second") + "data: [DONE]\n\n");
         assertThat(ask("marked").text()).isEqualTo("first second");
     }
 
@@ -259,7 +259,7 @@ class AiGuardsTest {
     @Test
     void modelThatOneProjectHasChosenOpensOnlyItsOwnBreaker() throws IOException {
         ai = with(PROVIDER.replace("{ai:", "{compatible:"), "logs.ai.default_providers=[compatible]");
-        FakeProvider.choose(server, project, "compatible");
+        FakeAiProvider.choose(server, project, "compatible");
         network.answer = reply(503, "", "");
         fails("(503)");
         fails("(503)");
@@ -337,7 +337,7 @@ class AiGuardsTest {
     void answerIsCachedForAnHourForItsProjectOnly() throws IOException {
         assertThat(ask("why").cached()).isFalse();
         clock.advance(Duration.ofSeconds(3599));
-        assertThat(ask("why")).isEqualTo(new Ai.Answer("OK", "ai", "m", 20, 7, 0.0, true, false));
+        assertThat(ask("why")).isEqualTo(new AiGateway.Answer("OK", "ai", "m", 20, 7, 0.0, true, false));
         assertThat(ask("how").cached()).isFalse();
         assertThat(ask(server.newProject(), "why", () -> false).cached()).isFalse();
         clock.advance(Duration.ofSeconds(1));
@@ -365,8 +365,8 @@ class AiGuardsTest {
     void equalQuestionsAreAskedOnceAlsoIfTheFirstClientLeaves() throws Exception {
         CompletableFuture<Boolean> release = hold();
         AtomicBoolean isGone = new AtomicBoolean();
-        FutureTask<Ai.Answer> first = begin("same", isGone::get);
-        List<FutureTask<Ai.Answer>> others = List.of(begin("same", () -> false), begin("same", () -> false));
+        FutureTask<AiGateway.Answer> first = begin("same", isGone::get);
+        List<FutureTask<AiGateway.Answer>> others = List.of(begin("same", () -> false), begin("same", () -> false));
         assertThat(network.sent).hasSize(1);
         isGone.set(true);
         assertThatThrownBy(first::get).hasRootCauseMessage("the client has left");
@@ -378,7 +378,7 @@ class AiGuardsTest {
 
     @Test
     void choiceOfAProviderThatWasRemovedSaysSo() {
-        FakeProvider.choose(server, project, "compatible");
+        FakeAiProvider.choose(server, project, "compatible");
         fails("the server has no provider with this name; choose among [ai");
         assertThat(network.sent).isEmpty();
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("ci")
 @Timeout(300)
 class AiOverHttpTest {
-    private static boolean breakerIs(LogServer server, String state) {
+    private static boolean breakerIs(LogServerFixture server, String state) {
         return server.get("/metrics")
                 .text()
                 .contains("synap_ai_circuit_breaker_state{provider=\"openai\",state=\"" + state + "\"} 1");
@@ -26,10 +26,10 @@ class AiOverHttpTest {
     @Test
     void breakerOpensAfterFiveFailuresAndClosesAfterThirtySeconds() {
         SteppedClock clock = new SteppedClock();
-        try (LogServer server = LogServer.start(clock, "logs.ai.breaker_failures=5")) {
+        try (LogServerFixture server = LogServerFixture.start(clock, "logs.ai.breaker_failures=5")) {
             String project = server.newProject();
             String test = "/api/v1/projects/" + project + "/ai/test";
-            FakeProvider.Model model = FakeProvider.choose(server, project, "openai");
+            FakeAiProvider.Model model = FakeAiProvider.choose(server, project, "openai");
             for (int i = 0; i < 5; i++) {
                 model.fail(503, "{}");
             }
@@ -49,8 +49,8 @@ class AiOverHttpTest {
 
     @Test
     void eachKindOfQuestionReachesTheProviderOnce() {
-        Questions shop = Questions.about(LogServer.shared(), AssistantTest.LOG);
-        FakeProvider.Model model = shop.newModel("openai");
+        AssistantFixture shop = AssistantFixture.about(LogServerFixture.shared(), AssistantTest.LOG);
+        FakeAiProvider.Model model = shop.newModel("openai");
         String pattern = shop.pattern("space");
         Map<String, Supplier<JsonNode>> kinds = new LinkedHashMap<>();
         kinds.put("analysis", () -> shop.explain("analysis", shop.analysis()));

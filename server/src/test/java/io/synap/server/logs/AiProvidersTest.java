@@ -1,18 +1,18 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.FakeProvider.KEY;
+import static io.synap.server.logs.FakeAiProvider.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.ai.Ai;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.ai.AiGateway;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.Eventually;
-import io.synap.server.logs.FakeProvider.Call;
-import io.synap.server.logs.FakeProvider.Model;
-import io.synap.server.logs.FakeProvider.Script;
+import io.synap.server.logs.FakeAiProvider.Call;
+import io.synap.server.logs.FakeAiProvider.Model;
+import io.synap.server.logs.FakeAiProvider.Script;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -28,28 +28,28 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/** The requests and answers of each provider, over real connections to {@link FakeProvider}. */
+/** The requests and answers of each provider, over real connections to {@link FakeAiProvider}. */
 @Timeout(120)
 class AiProvidersTest {
-    private static final String TYPES = "io.synap.server.logs.FakeProvider#TYPES";
-    private static final List<Ai.Message> TURNS =
-            List.of(Ai.Message.user("Why?"), Ai.Message.assistant("Disk."), Ai.Message.user("Which?"));
+    private static final String TYPES = "io.synap.server.logs.FakeAiProvider#TYPES";
+    private static final List<AiGateway.Message> TURNS =
+            List.of(AiGateway.Message.user("Why?"), AiGateway.Message.assistant("Disk."), AiGateway.Message.user("Which?"));
 
-    private final LogServer server = LogServer.shared();
+    private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();
     private final String path = "/api/v1/projects/" + project + "/ai";
     private final List<String> pieces = new ArrayList<>();
 
     private Model use(String type) {
-        return FakeProvider.choose(server, project, type);
+        return FakeAiProvider.choose(server, project, type);
     }
 
-    private LogServer.Answer choose(String... order) {
-        return server.send("PUT", path, Json.write(Map.of("providers", order)));
+    private LogServerFixture.Answer choose(String... order) {
+        return server.send("PUT", path, SnakeCaseJson.write(Map.of("providers", order)));
     }
 
-    private Ai.Answer ask(Ai.Pieces to) throws IOException {
-        return server.ai().ask(project, "Be brief.", TURNS, new Ai.Options(300, false, () -> false), to);
+    private AiGateway.Answer ask(AiGateway.ChunkSink to) throws IOException {
+        return server.ai().generate(project, "Be brief.", TURNS, new AiGateway.Options(300, false, () -> false), to);
     }
 
     private void fails(ErrorCode code, String... words) {
@@ -80,16 +80,16 @@ class AiProvidersTest {
             call.begin("The disk");
             hasFirst.await();
             call.text(" /d\u00e4ta \ud83d\ude00\n");
-            call.send(ProviderEvents.end(type, false));
+            call.send(AiStreamEventSamples.end(type, false));
             call.send("");
         });
-        Ai.Answer answer = ask(piece -> {
+        AiGateway.Answer answer = ask(piece -> {
             pieces.add(piece);
             hasFirst.countDown();
         });
         assertThat(pieces).containsExactly("The disk", " /d\u00e4ta \ud83d\ude00\n");
         assertThat(answer)
-                .isEqualTo(new Ai.Answer(String.join("", pieces), type, model.name(), 20, 7, null, false, false));
+                .isEqualTo(new AiGateway.Answer(String.join("", pieces), type, model.name(), 20, 7, null, false, false));
         Call call = model.calls().getFirst();
         assertThat(call.path()).isEqualTo(target.replace("/M", "/" + model.name()));
         assertThat(call.headers())
@@ -99,7 +99,7 @@ class AiProvidersTest {
                 + "{'role':'assistant','content':'Disk.'},{'role':'user','content':'Which?'}],"
                 + "'stream':true,'stream_options':{'include_usage':true}";
         String wanted = body.replace("TURNS", turns).replace("'M'", "'" + model.name() + "'");
-        assertThat(call.body()).isEqualTo(Json.MAPPER.readTree(wanted.replace('\'', '"')));
+        assertThat(call.body()).isEqualTo(SnakeCaseJson.MAPPER.readTree(wanted.replace('\'', '"')));
     }
 
     @ParameterizedTest
@@ -130,7 +130,7 @@ class AiProvidersTest {
         Model model = use(type);
         String body = "{\"error\":" + error.replace('\'', '"').replace(":KEY", ":" + KEY) + "}";
         for (int i = 0; i < 3; i++) {
-            model.fail(status, body, "Location: " + FakeProvider.url(type) + "/chat/completions");
+            model.fail(status, body, "Location: " + FakeAiProvider.url(type) + "/chat/completions");
         }
         boolean mayPass = calls > 1 || says.contains("again");
         fails(mayPass ? ErrorCode.AI_FAILED : ErrorCode.AI_REFUSED, type + ":" + model.name() + ": ", says);
@@ -141,15 +141,15 @@ class AiProvidersTest {
         return Map.of(
                 "connection to the provider has broken", _ -> {},
                 "ended before the answer", call -> call.send(""),
-                "Overloaded", call -> call.send(ProviderEvents.error(type)),
-                "broken JSON", call -> call.send("data: {\"text\":\"a\n\n" + ProviderEvents.end(type, false)));
+                "Overloaded", call -> call.send(AiStreamEventSamples.error(type)),
+                "broken JSON", call -> call.send("data: {\"text\":\"a\n\n" + AiStreamEventSamples.end(type, false)));
     }
 
     @ParameterizedTest
     @FieldSource(TYPES)
     void brokenStreamIsNoticedAndNeitherRepeatedNorCached(String type) {
-        Model first = FakeProvider.newModel();
-        Model second = FakeProvider.newModel();
+        Model first = FakeAiProvider.newModel();
+        Model second = FakeAiProvider.newModel();
         choose(type + ":" + first.name(), "openai:" + second.name()).ok();
         breaks(type).forEach((says, script) -> {
             first.then(call -> {
@@ -171,12 +171,12 @@ class AiProvidersTest {
 
     @Test
     void providersAreAskedInTheirOrder() throws IOException {
-        Model unknown = FakeProvider.newModel().fail(404, "{}");
-        Model busy = FakeProvider.newModel().fail(429, "{}", "Retry-After: Fri, 01 Jan 2100 00:00:00 GMT");
+        Model unknown = FakeAiProvider.newModel().fail(404, "{}");
+        Model busy = FakeAiProvider.newModel().fail(429, "{}", "Retry-After: Fri, 01 Jan 2100 00:00:00 GMT");
         choose("openai:" + unknown.name(), "gemini:" + busy.name(), "anthropic", "compatible")
                 .ok();
-        Ai.Answer answer = ask(pieces::add);
-        assertThat(answer).isEqualTo(new Ai.Answer("OK", "anthropic", "m", 20, 7, 110e-6, false, false));
+        AiGateway.Answer answer = ask(pieces::add);
+        assertThat(answer).isEqualTo(new AiGateway.Answer("OK", "anthropic", "m", 20, 7, 110e-6, false, false));
         assertThat(unknown.calls()).hasSize(1);
         assertThat(busy.calls()).hasSize(1);
     }
@@ -194,7 +194,7 @@ class AiProvidersTest {
             case "line" -> "data: " + "x".repeat(1000);
             case "comments" -> ": x" + "x".repeat(10_000) + "\n";
             case "events" -> "data:{}\n\n";
-            default -> ProviderEvents.text("openai", "x".repeat(1000));
+            default -> AiStreamEventSamples.text("openai", "x".repeat(1000));
         };
         Model model = use("openai").then(call -> {
             call.head(status);
@@ -209,20 +209,20 @@ class AiProvidersTest {
     /** Users of other programs have reported these of compatible servers and of Gemini. */
     @Test
     void answersThatDifferFromTheManualsAreRead() throws IOException {
-        String text = ProviderEvents.text("compatible", "Yes");
-        String done = ProviderEvents.data("[DONE]");
-        String stop = ProviderEvents.chunk("{}", "'stop'");
+        String text = AiStreamEventSamples.text("compatible", "Yes");
+        String done = AiStreamEventSamples.data("[DONE]");
+        String stop = AiStreamEventSamples.chunk("{}", "'stop'");
         for (String stream : List.of(
                 text + done,
-                text + ProviderEvents.chunk("{}", "'eos'") + done,
-                ProviderEvents.chunk(
+                text + AiStreamEventSamples.chunk("{}", "'eos'") + done,
+                AiStreamEventSamples.chunk(
                                 "{'content':[{'type':'thinking','thinking':[{'type':'text','text':'Hm'}]},{'type':'text','text':'Yes'}]}",
                                 "''")
                         + done,
                 (text + stop).replace("data: ", "data:").strip(),
                 (text + stop).replace('\n', '\r'),
-                ProviderEvents.data("{'choices':[],'prompt_filter_results':[]}") + text + "data:\n\n" + done,
-                ProviderEvents.chunk("{'reasoning':'Hm','content':null}", "null") + text + stop + done)) {
+                AiStreamEventSamples.data("{'choices':[],'prompt_filter_results':[]}") + text + "data:\n\n" + done,
+                AiStreamEventSamples.chunk("{'reasoning':'Hm','content':null}", "null") + text + stop + done)) {
             use("compatible").then(call -> {
                 call.head(200);
                 for (String each : stream.chars().mapToObj(Character::toString).toList()) {
@@ -251,17 +251,17 @@ class AiProvidersTest {
 
     @Test
     void streamWithEmptyReasonsThatEndsEarlyIsIncomplete() {
-        use("compatible").fail(200, ProviderEvents.chunk("{'content':'Half'}", "''"));
+        use("compatible").fail(200, AiStreamEventSamples.chunk("{'content':'Half'}", "''"));
         fails(ErrorCode.AI_FAILED, "ended before the answer");
     }
 
     @Test
     void providerThatRefusesToCountTokensIsNotAskedAgain() throws IOException {
-        try (LogServer own = LogServer.start(
-                "logs.ai.providers={local: {type: compatible, url: '" + FakeProvider.url("compatible") + "'}}")) {
+        try (LogServerFixture own = LogServerFixture.start(
+                "logs.ai.providers={local: {type: compatible, url: '" + FakeAiProvider.url("compatible") + "'}}")) {
             String id = own.newProject();
             String test = "/api/v1/projects/" + id + "/ai/test";
-            Model model = FakeProvider.choose(own, id, "local")
+            Model model = FakeAiProvider.choose(own, id, "local")
                     .fail(422, "{\"message\":{\"detail\":[{\"loc\":[\"body\",\"stream_options\"]}]}}")
                     .answer("First")
                     .answer("Second");
@@ -276,9 +276,9 @@ class AiProvidersTest {
     @Test
     void answerWithoutTextSaysWhy() {
         Map.of(
-                        "used all tokens", ProviderEvents.end("gemini", true),
-                        "without text", ProviderEvents.candidate("'finishReason':'SAFETY'", 0),
-                        "blocks the prompt", ProviderEvents.data("{'promptFeedback':{'blockReason':'SAFETY'}}"),
+                        "used all tokens", AiStreamEventSamples.end("gemini", true),
+                        "without text", AiStreamEventSamples.candidate("'finishReason':'SAFETY'", 0),
+                        "blocks the prompt", AiStreamEventSamples.data("{'promptFeedback':{'blockReason':'SAFETY'}}"),
                         "no stream of events", "<html>Sign in</html>")
                 .forEach((says, stream) -> {
                     use("gemini").fail(200, stream);
@@ -292,7 +292,7 @@ class AiProvidersTest {
         use(type)
                 .fail(
                         200,
-                        ProviderEvents.start(type) + ProviderEvents.text(type, "It") + ProviderEvents.end(type, true));
+                        AiStreamEventSamples.start(type) + AiStreamEventSamples.text(type, "It") + AiStreamEventSamples.end(type, true));
         assertThat(ask(pieces::add).truncated()).isTrue();
         assertThat(ask(pieces::add).text()).isEqualTo("OK");
     }

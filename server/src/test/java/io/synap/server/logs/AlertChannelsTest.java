@@ -1,7 +1,7 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.AlertProject.CLOCK;
-import static io.synap.server.logs.AlertProject.SERVER;
+import static io.synap.server.logs.AlertFixture.CLOCK;
+import static io.synap.server.logs.AlertFixture.SERVER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,10 +10,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.RoomInfo;
 import io.synap.server.Eventually;
-import io.synap.server.tls.TestAuthority;
+import io.synap.server.tls.TestCertificateAuthority;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.PemKeyCertOptions;
@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AlertChannelsTest {
     private record Call(String path, Headers headers, String body) {}
 
-    private final AlertProject project = new AlertProject();
+    private final AlertFixture project = new AlertFixture();
     private final List<Call> calls = new CopyOnWriteArrayList<>();
     private final HttpServer receiver =
             HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::receive);
@@ -89,7 +89,7 @@ class AlertChannelsTest {
         Eventually.until(() -> !calls.isEmpty());
 
         Call call = calls.getFirst();
-        JsonNode body = Json.read(call.body().getBytes(UTF_8), JsonNode.class);
+        JsonNode body = SnakeCaseJson.read(call.body().getBytes(UTF_8), JsonNode.class);
         Mac mac = Mac.getInstance("HmacSHA256");
         mac.init(new SecretKeySpec(Base64.getDecoder().decode(key), "HmacSHA256"));
         // The server's own evaluation may send the call before the test has moved the clock.
@@ -120,7 +120,7 @@ class AlertChannelsTest {
 
     @Test
     void certificateThatIsNotTrustedIsRefusedWithTheReason(@TempDir Path folder) throws Exception {
-        TestAuthority authority = new TestAuthority(folder);
+        TestCertificateAuthority authority = new TestCertificateAuthority(folder);
         authority.issue("hook", Duration.ofDays(1), "127.0.0.1");
         PemKeyCertOptions key = new PemKeyCertOptions()
                 .setCertPath(authority.file("hook.crt").toString())
@@ -225,7 +225,7 @@ class AlertChannelsTest {
 
     @Test
     void channelOfARuleStaysUntilItsProjectIsRemoved() {
-        AlertProject other = new AlertProject();
+        AlertFixture other = new AlertFixture();
         other.rule("'type':'absence','window_ms':1000");
         other.pass(10);
         assertThat(other.told()).containsExactly("firing");

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
-import io.synap.server.Ports;
-import io.synap.server.tls.TestAuthority;
+import io.synap.server.TestPorts;
+import io.synap.server.tls.TestCertificateAuthority;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -46,9 +46,9 @@ class AlertMailTest {
     void mailNeedsTheCertificateAndThePassword(
             String mode, String tls, @Nullable String certified, String password, String error) throws Exception {
         Path mailpit = ShipperProgramsTest.program("mailpit");
-        TestAuthority authority = new TestAuthority(folder);
-        String api = "127.0.0.1:" + Ports.free();
-        int port = Ports.free();
+        TestCertificateAuthority authority = new TestCertificateAuthority(folder);
+        String api = "127.0.0.1:" + TestPorts.free();
+        int port = TestPorts.free();
         List<String> command = new ArrayList<>(List.of(
                 mailpit.toString(),
                 mode,
@@ -68,7 +68,7 @@ class AlertMailTest {
                 .redirectOutput(folder.resolve("output").toFile())
                 .start();
         try (HttpClient http = HttpClient.newHttpClient();
-                LogServer server = LogServer.start(
+                LogServerFixture server = LogServerFixture.start(
                         "logs.smtp_host=127.0.0.1",
                         "logs.smtp_port=" + port,
                         "logs.smtp_tls=" + tls,
@@ -98,7 +98,7 @@ class AlertMailTest {
     }
 
     /** Returns the channel after its attempt. */
-    private static JsonNode notifyByMail(LogServer server) {
+    private static JsonNode notifyByMail(LogServerFixture server) {
         String project = "/api/v1/projects/" + server.newProject();
         String channels = project + "/alerts/channels";
         assertThat(server.post(channels, "{\"id\":\"c\",\"type\":\"email\",\"to\":[\"ops@example.org\"]}")

@@ -1,11 +1,11 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.AlertProject.CLOCK;
-import static io.synap.server.logs.AlertProject.SERVER;
+import static io.synap.server.logs.AlertFixture.CLOCK;
+import static io.synap.server.logs.AlertFixture.SERVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Overflow;
 import io.synap.client.queue.QueueSettings;
@@ -28,7 +28,7 @@ class AlertRulesTest {
     private static final String ERRORS = "'type':'rate','level':'error','threshold':0,'window_ms':20000";
     private static final String ALL = "{service_name=~\\'.+\\'}";
 
-    private final AlertProject project = new AlertProject();
+    private final AlertFixture project = new AlertFixture();
 
     @AfterEach
     void close() {
@@ -171,9 +171,9 @@ class AlertRulesTest {
         project.rule("'type':'absence','window_ms':30000");
         project.post("/rules", "{'id':'burst','channels':['room']," + ERRORS + "}")
                 .ok();
-        AlertProject.analysis().stop();
+        AlertFixture.analysis().stop();
         try {
-            AlertProject.analysis().alerts().start();
+            AlertFixture.analysis().alerts().start();
             for (int i = 0; i < 6; i++) {
                 SERVER.post("/api/v1/projects/" + project.id + "/logs", i == 0 ? error("a") : "alive")
                         .ok();
@@ -183,7 +183,7 @@ class AlertRulesTest {
                     .isLessThan(CLOCK.millis() - 110_000);
             assertThat(project.told()).isEmpty();
         } finally {
-            AlertProject.analysis().start();
+            AlertFixture.analysis().start();
         }
         project.send("alive");
         project.pass(20);
@@ -195,16 +195,16 @@ class AlertRulesTest {
     @Test
     void ruleThatCannotBeEvaluatedSaysSo() {
         project.rule("'type':'anomaly'");
-        AlertProject.analysis().stop();
+        AlertFixture.analysis().stop();
         try {
-            AlertProject.analysis().alerts().start();
+            AlertFixture.analysis().alerts().start();
             SERVER.post("/api/v1/projects/" + project.id + "/logs", "alive").ok();
             project.pass(30);
             assertThat(project.get("/rules/r").path("state").asText()).isEqualTo("ok");
             project.pass(60);
             assertThat(project.get("/rules/r").path("last_error").asText()).contains("is behind");
         } finally {
-            AlertProject.analysis().start();
+            AlertFixture.analysis().start();
         }
         project.send("alive");
         project.pass(10);
@@ -242,7 +242,7 @@ class AlertRulesTest {
     @Test
     void queryFiresAfterTheClockWasStepped() {
         project.send(error("a"));
-        new Searches(SERVER, project.id).await(1);
+        new SearchFixture(SERVER, project.id).await(1);
         CLOCK.advance(Duration.ofMinutes(10));
         assertThat(SERVER.index().lag(project.id).millis()).isZero();
 
@@ -323,7 +323,7 @@ class AlertRulesTest {
         project.send(error("a"));
         project.pass(10);
         assertThat(project.get("/rules/r").has("last_error")).isTrue();
-        AlertProject.analysis().alerts().stop();
+        AlertFixture.analysis().alerts().stop();
         String states = "{logs}:alerts:" + project.id;
         RoomEvent<byte[]> decided =
                 project.rooms.events(states, From.first()).findFirst().orElseThrow();
@@ -332,13 +332,13 @@ class AlertRulesTest {
         assertThat(project.told()).containsExactly("firing");
 
         // As if the server had ended just after the sending.
-        AlertProject.analysis().alerts().stop();
+        AlertFixture.analysis().alerts().stop();
         project.rooms.rooms().publish(states, NewEvent.of(decided.value()).key("r"));
         project.pause(Duration.ZERO);
         project.pass(20);
         assertThat(project.notifications())
                 .extracting(each -> each.path("id"))
-                .containsExactly(Json.read(decided.value(), JsonNode.class).at("/outbox/id"));
+                .containsExactly(SnakeCaseJson.read(decided.value(), JsonNode.class).at("/outbox/id"));
         assertThat(project.get("/history").path("data")).hasSize(1);
     }
 
@@ -376,7 +376,7 @@ class AlertRulesTest {
                 "'type':'query','threshold':1,'query':'" + ALL + "'; a metric query is needed"
             })
     void badRuleIsRefused(String members, String reason) {
-        LogServer.Answer answer = project.post("/rules", "{'id':'r'," + members + "}");
+        LogServerFixture.Answer answer = project.post("/rules", "{'id':'r'," + members + "}");
 
         assertThat(answer.status()).isIn(400, 404);
         assertThat(answer.text()).contains(reason);

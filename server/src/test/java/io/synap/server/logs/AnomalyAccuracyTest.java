@@ -3,10 +3,10 @@ package io.synap.server.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.parse.Level;
-import io.synap.analysis.records.RecordQuery.Found;
-import io.synap.analysis.records.Selection;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.parse.LogEntryLevel;
+import io.synap.analysis.records.LogRecordQuery.Found;
+import io.synap.analysis.records.FilteredRecordScan;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -50,14 +50,14 @@ class AnomalyAccuracyTest {
     @Test
     void findsTheAlertsOfBglBetterThanNewPatternsAlone() throws IOException {
         List<String> lines = Files.readAllLines(Loghub.folder().resolve("BGL/BGL_2k.log"));
-        LogServer server = LogServer.shared();
+        LogServerFixture server = LogServerFixture.shared();
         String project = server.newProject();
         path = "/api/v1/projects/" + project;
         server.post(
                         path + "/files?name=bgl&wait=true",
                         lines.stream().map(line -> line.split(" ", 2)[1]).collect(Collectors.joining("\n")))
                 .ok();
-        new Selection(server.store(), project, Json.MAPPER.createObjectNode()).forEach(records::add, share -> true);
+        new FilteredRecordScan(server.store(), project, SnakeCaseJson.MAPPER.createObjectNode()).forEach(records::add, share -> true);
         assertThat(records).hasSameSizeAs(lines);
         alerts = IntStream.range(0, lines.size())
                 .filter(i -> !lines.get(i).startsWith("- "))
@@ -82,12 +82,12 @@ class AnomalyAccuracyTest {
     }
 
     private static boolean isError(Found record) {
-        return record.entry().level().compareTo(Level.ERROR) >= 0;
+        return record.entry().level().compareTo(LogEntryLevel.ERROR) >= 0;
     }
 
     /** A finding marks the lines of its patterns in its range, or all lines there if it is about a source. */
     private Predicate<Found> inFindings(String argument) {
-        JsonNode findings = LogServer.shared()
+        JsonNode findings = LogServerFixture.shared()
                 .post(path + "/anomalies", "{\"limit\":1000,\"timeout_ms\":60000," + argument + "}")
                 .ok()
                 .path("findings");

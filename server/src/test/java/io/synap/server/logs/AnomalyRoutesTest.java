@@ -3,9 +3,9 @@ package io.synap.server.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.anomaly.Finding;
-import io.synap.analysis.anomaly.RecentAnomalies;
-import io.synap.analysis.anomaly.Sensitivity;
+import io.synap.analysis.anomaly.AnomalyFinding;
+import io.synap.analysis.anomaly.RecentAnomalyDetector;
+import io.synap.analysis.anomaly.AnomalySensitivity;
 import io.synap.server.Eventually;
 import io.synap.server.account.SteppedClock;
 import java.time.Duration;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class AnomalyRoutesTest {
     private static final Instant START = Instant.parse("2026-03-02T10:00:00Z");
 
-    private final LogServer server = LogServer.shared();
+    private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();
     private final String path = "/api/v1/projects/" + project;
 
@@ -88,10 +88,10 @@ class AnomalyRoutesTest {
     void recentAnomaliesComeFromTheStoredCounts() {
         uploadOrders(Instant.now().minus(1, ChronoUnit.HOURS));
 
-        List<Finding> found =
-                RecentAnomalies.recent(server.store(), project, Duration.ofMinutes(10), Sensitivity.MEDIUM);
+        List<AnomalyFinding> found =
+                RecentAnomalyDetector.recent(server.store(), project, Duration.ofMinutes(10), AnomalySensitivity.MEDIUM);
         assertThat(found)
-                .filteredOn(each -> each.kind() == Finding.Kind.NEW_PATTERN)
+                .filteredOn(each -> each.kind() == AnomalyFinding.Kind.NEW_PATTERN)
                 .singleElement()
                 .satisfies(each -> assertThat(each.template()).contains("disk"));
     }
@@ -161,7 +161,7 @@ class AnomalyRoutesTest {
     @Test
     void anAnswerSaysThatLinesStillWait() {
         SteppedClock clock = new SteppedClock();
-        try (LogServer idle = LogServer.start(clock, "logs.worker_threads=0")) {
+        try (LogServerFixture idle = LogServerFixture.start(clock, "logs.worker_threads=0")) {
             String own = "/api/v1/projects/" + idle.newProject();
             idle.post(own + "/files?name=waiting", "one\ntwo\n").ok();
             clock.advance(Duration.ofMinutes(1));

@@ -1,10 +1,10 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.Questions.said;
+import static io.synap.server.logs.AssistantFixture.said;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.portion.Tokens;
+import io.synap.analysis.portion.LlmTokenEstimator;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.net.URI;
@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 
 final class AssistantTest {
 
-    private static final LogServer SERVER = LogServer.shared();
+    private static final LogServerFixture SERVER = LogServerFixture.shared();
 
-    static final String LOG = Analyses.log(120, i -> switch (i % 12) {
+    static final String LOG = AnalysisFixture.log(120, i -> switch (i % 12) {
         case 3 -> "ERROR cannot write order " + i + ": No space left on device";
         case 7 -> "WARN database at 10.1.2.3:5432 says connection refused, password=hunter" + i;
         case 9 -> "INFO report " + i + " rendered in " + (900 + i) + " ms";
@@ -31,7 +31,7 @@ final class AssistantTest {
     });
 
     /** For tests that change nothing. It has no provider. */
-    private static final Questions SHOP = Questions.about(SERVER, LOG);
+    private static final AssistantFixture SHOP = AssistantFixture.about(SERVER, LOG);
 
     private static String text(JsonNode answer) {
         return answer.path("answer").asText();
@@ -93,9 +93,9 @@ final class AssistantTest {
 
     @Test
     void chatWithoutAModelOrdersProblemsAsAskedAndSaysWhatItDoesNotKnow() {
-        Questions shop = Questions.about(
+        AssistantFixture shop = AssistantFixture.about(
                 SERVER,
-                Analyses.log(
+                AnalysisFixture.log(
                         60,
                         i -> i < 5
                                 ? "WARN lookup has timed out"
@@ -120,7 +120,7 @@ final class AssistantTest {
 
     @Test
     void keptPromptIsNotUsedForALaterAnalysisOrForAProjectThatWasCreatedAgain() {
-        Questions shop = Questions.about(SERVER, LOG);
+        AssistantFixture shop = AssistantFixture.about(SERVER, LOG);
         var _ = shop.newModel("openai");
         assertThat(shop.explain().path("analysis").asText()).isEqualTo(shop.analysis());
         String later = shop.analyses().of("ERROR another failure\n").path("id").asText();
@@ -128,7 +128,7 @@ final class AssistantTest {
 
         SERVER.delete(shop.analyses().path("?hard=true")).ok();
         assertThat(shop.post("/explain", "preview", true).code()).isEqualTo("PROJECT_NOT_FOUND");
-        SERVER.post("/api/v1/projects", Questions.body("id", shop.analyses().project()))
+        SERVER.post("/api/v1/projects", AssistantFixture.body("id", shop.analyses().project()))
                 .ok();
         assertThat(shop.explain("preview", true).toString()).doesNotContain("another failure");
         assertThat(text(shop.explain())).contains("no completed analysis", "has no AI provider");
@@ -136,7 +136,7 @@ final class AssistantTest {
 
     @Test
     void projectWithoutAnAnalysisIsExplainedByItsPatterns() {
-        Questions project = new Questions(Analyses.of(SERVER), "");
+        AssistantFixture project = new AssistantFixture(AnalysisFixture.of(SERVER), "");
         assertThat(text(project.explain())).contains("no completed analysis");
 
         var _ = project.analyses().upload(LOG);
@@ -146,8 +146,8 @@ final class AssistantTest {
 
     @Test
     void modelAnswersOnceAndAgainWhenTheKnowledgeChanges() {
-        Questions shop = Questions.about(SERVER, LOG);
-        FakeProvider.Model model =
+        AssistantFixture shop = AssistantFixture.about(SERVER, LOG);
+        FakeAiProvider.Model model =
                 shop.newModel("anthropic").answer("The disk", " is full.").answer("Rotate.");
         String disk = shop.pattern("space");
 
@@ -167,8 +167,8 @@ final class AssistantTest {
 
     @Test
     void previewIsWhatTheModelGets() {
-        Questions shop = Questions.about(SERVER, LOG);
-        FakeProvider.Model model = shop.newModel("openai");
+        AssistantFixture shop = AssistantFixture.about(SERVER, LOG);
+        FakeAiProvider.Model model = shop.newModel("openai");
 
         JsonNode prompt = shop.chat("message", "Is 10.1.2.3 the database?", "preview", true)
                 .path("prompt");
@@ -201,7 +201,7 @@ final class AssistantTest {
             JsonNode prompt = SHOP.chat("messages", messages, "budget", budget, "preview", true)
                     .path("prompt");
             String message = prompt.path("message").asText();
-            assertThat(Tokens.count(prompt.path("system").asText()) + Tokens.count(message))
+            assertThat(LlmTokenEstimator.count(prompt.path("system").asText()) + LlmTokenEstimator.count(message))
                     .isBetween(budget / 2, budget);
             assertThat(message).contains("\"focus\":[", "\"omitted\"");
         }
@@ -209,13 +209,13 @@ final class AssistantTest {
 
     @Test
     void chatIsStreamedWhileTheModelWrites() throws IOException, InterruptedException {
-        Questions shop = Questions.about(SERVER, LOG);
+        AssistantFixture shop = AssistantFixture.about(SERVER, LOG);
         CountDownLatch seen = new CountDownLatch(1);
         shop.newModel("gemini").then(call -> {
             call.begin("first");
             seen.await();
             call.text("\nevent: done\n");
-            call.send(ProviderEvents.end(call.type(), false));
+            call.send(AiStreamEventSamples.end(call.type(), false));
             call.send("");
         });
         HttpRequest request = HttpRequest.newBuilder(
@@ -239,9 +239,9 @@ final class AssistantTest {
 
     @Test
     void rulesAnswerWhenTheProviderFailsUnlessAModelIsRequired() {
-        Questions shop = Questions.about(SERVER, LOG);
+        AssistantFixture shop = AssistantFixture.about(SERVER, LOG);
         String unknown = "{\"error\":{\"message\":\"no such model\"}}";
-        FakeProvider.Model model = shop.newModel("openai");
+        FakeAiProvider.Model model = shop.newModel("openai");
         // A success resets the count of the breaker that all tests share.
         assertThat(text(shop.explain("text", "a"))).isEqualTo("OK");
         model.fail(404, unknown)

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.store.Catalogue;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.client.SynapClient;
 import java.nio.file.Path;
 import java.util.concurrent.locks.LockSupport;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchmarkTest {
     private static final String PATH = "/api/v1/benchmarks";
 
-    private static JsonNode ended(LogServer server) {
+    private static JsonNode ended(LogServerFixture server) {
         while (server.get(PATH + "/latest").ok().path("status").asText().equals("running")) {
             LockSupport.parkNanos(5_000_000);
         }
@@ -32,7 +32,7 @@ class BenchmarkTest {
 
     @Test
     void runsAreMeasuredComparedCancelledAndLeaveNothing() {
-        try (LogServer server = LogServer.start()) {
+        try (LogServerFixture server = LogServerFixture.start()) {
             assertThat(server.get(PATH + "/latest").code()).isEqualTo("BENCHMARK_NOT_FOUND");
             assertThat(server.post(PATH, "{\"families\":[\"disk\"]}").code()).isEqualTo("INVALID_ARGUMENT");
             var _ = server.post(PATH, "{\"duration_ms\":10,\"clients\":2,\"value_bytes\":4096}")
@@ -61,7 +61,7 @@ class BenchmarkTest {
 
     @Test
     void serverWithLittleMemoryRefuses() {
-        try (LogServer server = LogServer.start("memory.max=16mb")) {
+        try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
             server.client().kv().blocking().set("of a user", "x");
             assertThat(server.post(PATH, "{}").code()).isEqualTo("OUT_OF_MEMORY");
         }
@@ -69,7 +69,7 @@ class BenchmarkTest {
 
     @Test
     void runFailsAlsoIfItsEndCannotBeStored() {
-        try (LogServer server = LogServer.start("memory.policy=noeviction")) {
+        try (LogServerFixture server = LogServerFixture.start("memory.policy=noeviction")) {
             IntStream.range(0, 40).forEach(i -> server.client().kv().blocking().set("k" + i, "x".repeat(500_000)));
             var _ = server.post(PATH, "{\"duration_ms\":10000,\"families\":[\"kv\",\"pubsub\"]}")
                     .ok();
@@ -84,7 +84,7 @@ class BenchmarkTest {
     @Test
     void startRemovesWhatACrashHasLeft(@TempDir Path folder) {
         String[] stored = {"persistence.enabled=true", "persistence.dir=" + folder};
-        try (LogServer server = LogServer.start(stored)) {
+        try (LogServerFixture server = LogServerFixture.start(stored)) {
             var _ = server.post(PATH, "{\"duration_ms\":10,\"families\":[\"pubsub\"]}")
                     .ok();
             JsonNode run = ended(server);
@@ -93,9 +93,9 @@ class BenchmarkTest {
             server.client().queues().blocking().create("{logs}:benchmark:" + id);
             server.client().rooms().blocking().create("{logs}:benchmark:" + id);
             JsonNode running = run.<ObjectNode>deepCopy().put("status", "running");
-            new Catalogue(server.client()).put(new Catalogue.Kind<>("benchmark", JsonNode.class), "", id, running);
+            new MetadataStore(server.client()).put(new MetadataStore.Kind<>("benchmark", JsonNode.class), "", id, running);
         }
-        try (LogServer server = LogServer.start(stored)) {
+        try (LogServerFixture server = LogServerFixture.start(stored)) {
             assertThat(ended(server).path("error").asText()).contains("stopped");
             assertNothingIsLeft(server.client());
         }

@@ -1,19 +1,19 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.Shipped.at;
-import static io.synap.server.logs.Shipped.bodies;
-import static io.synap.server.logs.Shipped.path;
-import static io.synap.server.logs.Shipped.records;
+import static io.synap.server.logs.ShipperFixture.at;
+import static io.synap.server.logs.ShipperFixture.bodies;
+import static io.synap.server.logs.ShipperFixture.path;
+import static io.synap.server.logs.ShipperFixture.records;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.logs.LogServer.Answer;
+import io.synap.server.logs.LogServerFixture.Answer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class BulkAndGelfTest {
-    private final LogServer server = LogServer.shared();
-    private final String project = LogServer.newId();
+    private final LogServerFixture server = LogServerFixture.shared();
+    private final String project = LogServerFixture.newId();
 
     @Test
     void eachActionGetsItsOwnResult() {

@@ -9,8 +9,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.synap.analysis.command.LogCommand.Trait;
-import io.synap.analysis.command.Reply;
-import io.synap.analysis.command.Request;
+import io.synap.analysis.command.LogCommandReply;
+import io.synap.analysis.command.LogCommandRequest;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.transport.Caller;
@@ -41,17 +41,17 @@ import org.slf4j.LoggerFactory;
 /** What the server does for commands that are slow, ask an AI model, are public, or are for administrators. */
 @Timeout(120)
 class CommandTraitsTest {
-    private static final TraitCommand AI = TraitCommand.of("POST", Trait.AI);
-    private static final TraitCommand PUBLIC = TraitCommand.of("POST", Trait.PUBLIC);
+    private static final StubLogCommand AI = StubLogCommand.of("POST", Trait.AI);
+    private static final StubLogCommand PUBLIC = StubLogCommand.of("POST", Trait.PUBLIC);
     private static final String KEY = "the-key-of-the-administrator";
     private static final String[] ADMIN = {"Authorization", "Bearer " + KEY};
-    private static final Reply DONE = Reply.of(Map.of());
+    private static final LogCommandReply DONE = LogCommandReply.of(Map.of());
 
-    private static LogServer server;
+    private static LogServerFixture server;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        server = LogServer.start("auth.admin_key_file=" + Files.writeString(folder.resolve("key"), KEY));
+        server = LogServerFixture.start("auth.admin_key_file=" + Files.writeString(folder.resolve("key"), KEY));
     }
 
     @AfterAll
@@ -59,7 +59,7 @@ class CommandTraitsTest {
         server.close();
     }
 
-    private static SynapClient connect(LogServer to) {
+    private static SynapClient connect(LogServerFixture to) {
         return SynapClient.connect(
                 new ClientOptions().endpoint("127.0.0.1:" + to.port()).key(KEY));
     }
@@ -89,7 +89,7 @@ class CommandTraitsTest {
 
     @Test
     void aSlowCommandLearnsThatItsClientHasLeft() throws IOException {
-        Queue<Request.Caller> callers = new ConcurrentLinkedQueue<>();
+        Queue<LogCommandRequest.Caller> callers = new ConcurrentLinkedQueue<>();
         Semaphore answers = new Semaphore(0);
         AI.answers(server, request -> {
             callers.add(request.caller());
@@ -105,15 +105,15 @@ class CommandTraitsTest {
             socket.getOutputStream().write(("POST " + AI.path() + head).getBytes(US_ASCII));
             var _ = ask(client);
             Eventually.until(() -> callers.size() == 2);
-            assertThat(callers).noneMatch(Request.Caller::isGone);
+            assertThat(callers).noneMatch(LogCommandRequest.Caller::isGone);
         }
-        Eventually.until(() -> callers.stream().allMatch(Request.Caller::isGone));
+        Eventually.until(() -> callers.stream().allMatch(LogCommandRequest.Caller::isGone));
         answers.release(2);
     }
 
     @Test
     void allTransportsShareTheRateOfAiRequests() {
-        try (LogServer limited = LogServer.start("rate_limit.enabled=true", "rate_limit.preset=public");
+        try (LogServerFixture limited = LogServerFixture.start("rate_limit.enabled=true", "rate_limit.preset=public");
                 SynapClient client = connect(limited)) {
             AI.answers(limited, _ -> DONE);
             String envelope = "{\"command\":\"" + AI.command().name() + "\",\"payload\":{\"project\":\"a\"}}";
@@ -145,12 +145,12 @@ class CommandTraitsTest {
     void everySiteMayLeadToAPublicRouteAndNoneMayReadIt() {
         PUBLIC.answers(
                 server,
-                request -> Reply.of(Map.of("form", new String(request.body().readAllBytes(), US_ASCII))));
+                request -> LogCommandReply.of(Map.of("form", new String(request.body().readAllBytes(), US_ASCII))));
         for (String origin : List.of("null", "https://mail.example")) {
             String[] form = {
                 "Origin", origin, "Sec-Fetch-Site", "cross-site", "Content-Type", "application/x-www-form-urlencoded"
             };
-            LogServer.Answer answer = server.post(PUBLIC.path() + "?utm_source=mail&project=b", "password=a", form);
+            LogServerFixture.Answer answer = server.post(PUBLIC.path() + "?utm_source=mail&project=b", "password=a", form);
             assertThat(answer.ok().path("form").asText()).isEqualTo("password=a");
             assertThat(answer.header("access-control-allow-origin")).isEmpty();
             assertThat(server.post("/api/v1/projects", "{}", form).code()).isEqualTo("ORIGIN_REFUSED");
@@ -211,7 +211,7 @@ class CommandTraitsTest {
 
     @Test
     void allRightsOnLogsDoNotAdministerTheServer() {
-        String path = TraitCommand.of("GET", Trait.ADMINISTERS).path();
+        String path = StubLogCommand.of("GET", Trait.ADMINISTERS).path();
         String grant = "{\"permissions\":[{\"resource\":\"logs\",\"actions\":[\"*\"]}],\"username\":\"ann\"}";
         String[] ann = {
             "Authorization",

@@ -5,19 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
-import io.synap.analysis.export.Exports;
-import io.synap.analysis.export.Format;
-import io.synap.analysis.knowledge.Knowledge;
-import io.synap.analysis.meaning.WordEncoder;
-import io.synap.analysis.parse.Entry;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.export.ReportExporter;
+import io.synap.analysis.export.ExportFormat;
+import io.synap.analysis.knowledge.KnowledgeSuggester;
+import io.synap.analysis.meaning.LexicalEmbeddingEncoder;
+import io.synap.analysis.parse.ParsedLogEntry;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogRecord;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.Trim;
 import io.synap.server.Eventually;
-import io.synap.server.cli.TypedCommands;
+import io.synap.server.cli.CommandLineDriver;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -37,19 +37,19 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 class ExportTest {
-    private static final String LOG = Analyses.log(
+    private static final String LOG = AnalysisFixture.log(
             60,
             i -> i % 20 == 0
                     ? "ERROR cannot reach the database <script>alert(1)</script>: connection refused"
                     : "INFO order " + i + " of anna@example.com paid in " + (10 + i) + " ms");
 
-    private final LogServer server = LogServer.shared();
-    private final Analyses analyses = Analyses.of(server);
+    private final LogServerFixture server = LogServerFixture.shared();
+    private final AnalysisFixture analyses = AnalysisFixture.of(server);
 
     @TempDir
     Path folder;
 
-    private LogServer.Answer get(String rest) {
+    private LogServerFixture.Answer get(String rest) {
         return server.get(analyses.path(rest));
     }
 
@@ -89,7 +89,7 @@ class ExportTest {
 
     @Test
     void theReportIsOneFileInWhichLogsStayText() throws NoSuchAlgorithmException {
-        LogServer.Answer answer = get(exportOf(analyse("app.log", "<img src=x> \\\"Müller\\\" ../{}")) + "html");
+        LogServerFixture.Answer answer = get(exportOf(analyse("app.log", "<img src=x> \\\"Müller\\\" ../{}")) + "html");
         String html = answer.text();
 
         assertThat(html)
@@ -132,7 +132,7 @@ class ExportTest {
                             entry.replace('\'', '"').replace("$", visibility))
                     .ok();
         }
-        Analyses other = Analyses.of(server);
+        AnalysisFixture other = AnalysisFixture.of(server);
         String template = analyses.get(id).at("/result/patterns/1/template").toString();
         var _ = server.post(
                         other.path("/knowledge"),
@@ -140,9 +140,9 @@ class ExportTest {
                                 + template + "}")
                 .ok();
         ByteArrayOutputStream shared = new ByteArrayOutputStream();
-        try (Knowledge knowledge = new Knowledge(server.store(), WordEncoder::new)) {
-            new Exports(server.store(), knowledge)
-                    .write(analyses.project(), id, Format.HTML, new Exports.Options(false, true), shared);
+        try (KnowledgeSuggester knowledge = new KnowledgeSuggester(server.store(), LexicalEmbeddingEncoder::new)) {
+            new ReportExporter(server.store(), knowledge)
+                    .write(analyses.project(), id, ExportFormat.HTML, new ReportExporter.Options(false, true), shared);
         }
 
         assertThat(get(exportOf(id) + "html").text())
@@ -166,7 +166,7 @@ class ExportTest {
                 export + "jsonl?table=patterns&",
                 "/export/json?")) {
             assertThat(get(path).text()).as(path).contains("anna@");
-            LogServer.Answer redacted = get(path + "redact=true");
+            LogServerFixture.Answer redacted = get(path + "redact=true");
             assertThat(redacted.text() + redacted.headers())
                     .as(path)
                     .contains("[email-")
@@ -232,7 +232,7 @@ class ExportTest {
                         .text()
                         .lines())
                 .hasSize(10)
-                .allMatch(line -> Json.read(line.getBytes(UTF_8), JsonNode.class)
+                .allMatch(line -> SnakeCaseJson.read(line.getBytes(UTF_8), JsonNode.class)
                         .path("source_name")
                         .asText()
                         .equals("app.log"));
@@ -255,12 +255,12 @@ class ExportTest {
 
     @Test
     void anAnalysisWhoseRecordsHaveExpiredSaysSo() {
-        upload(Analyses.log(5, i -> "INFO early " + i));
+        upload(AnalysisFixture.log(5, i -> "INFO early " + i));
         upload(LOG);
         String id = analyses.completed("{}").path("id").asText();
         long ended = analyses.get(id).path("ended_ms").asLong();
         Eventually.until(() -> server.store().clock().millis() > ended + 50);
-        upload(Analyses.log(9, i -> "INFO late " + i));
+        upload(AnalysisFixture.log(9, i -> "INFO late " + i));
         String export = exportOf(id);
         assertThat(get(export + "jsonl").text().lines()).hasSize(65);
 
@@ -269,7 +269,7 @@ class ExportTest {
         assertThat(get(export + "csv").toString()).contains("410", "RECORDS_EXPIRED", "5 of the 65 records");
         assertThat(get(export + "html").text()).contains("5 of the 65 records are no longer stored");
         assertThat(get(export + "json").ok().path("records_missing").asLong()).isEqualTo(5);
-        LogServer.Answer rest = get(export + "json?table=records&partial=true");
+        LogServerFixture.Answer rest = get(export + "json?table=records&partial=true");
         assertThat(rest.ok().path("metadata")).hasToString("{\"total\":60,\"missing\":5}");
         assertThat(rest.header("Content-Disposition")).contains("partial");
     }
@@ -277,7 +277,7 @@ class ExportTest {
     @Test
     void anExportThatLosesRecordsNeverLooksComplete() throws IOException {
         ProjectRooms rooms = server.store().rooms(analyses.project());
-        byte[] event = LogRecord.encode(List.of(new LogRecord(Entry.unparsed("a".repeat(2000)), "", "")));
+        byte[] event = LogRecord.encode(List.of(new LogRecord(ParsedLogEntry.unparsed("a".repeat(2000)), "", "")));
         for (int i = 0; i < 500; i++) {
             var _ = rooms.rooms().publish(rooms.records(), NewEvent.of(event).type(LogRecord.TYPE));
         }
@@ -322,7 +322,7 @@ class ExportTest {
     @Test
     void theCommandLineWritesAFileOrStandardOutput() {
         String id = analyse("app.log", "");
-        TypedCommands typed = new TypedCommands(server.port());
+        CommandLineDriver typed = new CommandLineDriver(server.port());
         String export = "logs export " + analyses.project() + " ";
 
         assertThat(typed.printed(
@@ -353,7 +353,7 @@ class ExportTest {
         breaking.start();
         try {
             Path file = Files.writeString(folder.resolve("a.csv"), "earlier");
-            TypedCommands typed = new TypedCommands(breaking.getAddress().getPort());
+            CommandLineDriver typed = new CommandLineDriver(breaking.getAddress().getPort());
             assertThat(typed.printed("logs export shop " + file, "")).contains("CONNECTION_LOST", "exit ");
             assertThat(file).hasContent("earlier");
             assertThat(folder.toFile().list()).containsExactly("a.csv");

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.LogAnalysis;
-import io.synap.analysis.job.Jobs;
-import io.synap.analysis.store.Capacity;
-import io.synap.analysis.store.LogCounters;
-import io.synap.analysis.worker.Worker;
+import io.synap.analysis.job.JobService;
+import io.synap.analysis.store.StorageBudget;
+import io.synap.analysis.store.LogAnalysisCounters;
+import io.synap.analysis.worker.LogMiningWorker;
 import io.synap.server.Eventually;
 import io.synap.server.lifecycle.TestServer;
-import io.synap.server.limit.Limit;
+import io.synap.server.limit.LimitHitCounter;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 class FullMemoryTest {
     @Test
     void aJobOfTheServerWaitsForMemoryAndKeepsItsAttempts() {
-        try (LogServer server = LogServer.start("memory.max=64mb")) {
-            Jobs service = TestServer.logs(server.server()).analysis().jobs();
+        try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
+            JobService service = TestServer.logs(server.server()).analysis().jobs();
             service.stop();
             String type = "/api/v1/jobs/HEALTH_CHECK";
             String id = server.post(type + "/run", "").ok().path("id").asText();
@@ -46,8 +46,8 @@ class FullMemoryTest {
 
     @Test
     void backlogAndJobsDrainWhileKeysFillTheMemory() {
-        try (LogServer server = LogServer.start("memory.max=16mb", "logs.worker_threads=0")) {
-            Jobs jobs = TestServer.logs(server.server()).analysis().jobs();
+        try (LogServerFixture server = LogServerFixture.start("memory.max=16mb", "logs.worker_threads=0")) {
+            JobService jobs = TestServer.logs(server.server()).analysis().jobs();
             jobs.stop();
             String id = server.post("/api/v1/jobs/CLEANUP_LOGS/run", "")
                     .ok()
@@ -61,7 +61,7 @@ class FullMemoryTest {
             jobs.start();
             Eventually.untilAskingRarely(
                     () -> server.get("/api/v1/jobs/runs/" + id).text().contains("completed"));
-            try (var _ = new Worker(server.client(), 1, 8 << 20, Capacity.UNKNOWN, new LogCounters())) {
+            try (var _ = new LogMiningWorker(server.client(), 1, 8 << 20, StorageBudget.UNKNOWN, new LogAnalysisCounters())) {
                 Eventually.until(() -> server.store().rooms(project).backlog().length() == 0);
             }
             assertThat(server.store().rooms(project).checkpoint().lines()).isEqualTo(200);
@@ -70,7 +70,7 @@ class FullMemoryTest {
 
     @Test
     void removalsWorkWhileKeysFillTheMemory() {
-        try (LogServer server = LogServer.start("memory.max=16mb")) {
+        try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
             String project = "/api/v1/projects/" + server.newProject();
             String file = server.post(project + "/files?wait=true", LogsBudgetTest.lines(20))
                     .ok()
@@ -98,7 +98,7 @@ class FullMemoryTest {
 
     @Test
     void aChannelWithoutItsQueuePreventsNeitherTheStartNorItsDeletion() {
-        try (LogServer server = LogServer.start("memory.max=64mb")) {
+        try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
             String channels = "/api/v1/projects/shop/alerts/channels";
             server.post("/api/v1/projects", "{\"id\":\"shop\"}").ok();
             server.post(channels, "{\"id\":\"ops\",\"type\":\"room\",\"room\":\"alerts\"}")
@@ -115,26 +115,26 @@ class FullMemoryTest {
         }
     }
 
-    private static void exceedReserve(LogServer server) {
+    private static void exceedReserve(LogServerFixture server) {
         IntStream.range(0, 60).forEach(i -> server.client().kv().blocking().set("k" + i, "x".repeat(500_000)));
         setMemoryMax(server, "16mb");
     }
 
-    private static void fill(LogServer server) {
+    private static void fill(LogServerFixture server) {
         for (int bytes = 500_000; bytes > 0; ) {
-            boolean isFull = server.send("PUT", "/api/v1/kv/" + LogServer.newId(), "x".repeat(bytes))
+            boolean isFull = server.send("PUT", "/api/v1/kv/" + LogServerFixture.newId(), "x".repeat(bytes))
                             .status()
                     == 507;
             bytes /= isFull ? 10 : 1;
         }
     }
 
-    private static void setMemoryMax(LogServer server, String size) {
+    private static void setMemoryMax(LogServerFixture server, String size) {
         server.send("PUT", "/api/v1/config/memory.max", "{\"value\":\"" + size + "\"}")
                 .ok();
     }
 
     private static long refusals() {
-        return Limit.MEMORY.count() + Limit.MESSAGES_MEMORY.count();
+        return LimitHitCounter.MEMORY.count() + LimitHitCounter.MESSAGES_MEMORY.count();
     }
 }

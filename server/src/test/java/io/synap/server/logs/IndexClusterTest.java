@@ -25,35 +25,35 @@ class IndexClusterTest {
     @TempDir
     Path folder;
 
-    private final List<LogServer> members = new ArrayList<>();
+    private final List<LogServerFixture> members = new ArrayList<>();
 
     @AfterEach
     void stop() {
-        members.forEach(LogServer::close);
+        members.forEach(LogServerFixture::close);
     }
 
-    private void uploadAndAwaitAllMembers(Searches project, int lines) {
+    private void uploadAndAwaitAllMembers(SearchFixture project, int lines) {
         project.upload(IntStream.range(0, LINES).mapToObj(i -> "job " + i).toArray(String[]::new));
         // The metrics do not start an index.
-        for (LogServer member : members) {
+        for (LogServerFixture member : members) {
             Eventually.untilAskingRarely(() -> indexed(member) >= lines);
         }
         project.await(lines);
         assertThat(members).map(IndexClusterTest::indexed).containsOnly((double) lines);
     }
 
-    private static double indexed(LogServer member) {
+    private static double indexed(LogServerFixture member) {
         return Double.parseDouble(
                 member.get("/metrics").text().replaceFirst("(?s).*\nsynap_logs_indexed_records_total (\\S+).*", "$1"));
     }
 
     @Test
     void followersIndexEachRecordOnceAndAreReadyToLead() throws IOException {
-        members.addAll(LogServer.cluster(folder, MEMBERS));
-        LogServer any = members.getFirst();
+        members.addAll(LogServerFixture.cluster(folder, MEMBERS));
+        LogServerFixture any = members.getFirst();
         Eventually.untilAskingRarely(() -> any.get("/api/v1/projects").status() == 200);
         any.post("/api/v1/projects", "{\"id\":\"shop\"}").ok();
-        Searches project = new Searches(any, "shop");
+        SearchFixture project = new SearchFixture(any, "shop");
         uploadAndAwaitAllMembers(project, LINES);
 
         JsonNode leader = any.get("/api/v1/cluster").ok().path("leader");

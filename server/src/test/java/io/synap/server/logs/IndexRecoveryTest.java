@@ -27,8 +27,8 @@ class IndexRecoveryTest {
         return folder.resolve(data).resolve("log-index");
     }
 
-    private LogServer start(String data, String freeBytesMin) {
-        return LogServer.start(
+    private LogServerFixture start(String data, String freeBytesMin) {
+        return LogServerFixture.start(
                 "persistence.enabled=true",
                 "persistence.segment_bytes=1mb",
                 "persistence.dir=" + folder.resolve(data),
@@ -65,22 +65,22 @@ class IndexRecoveryTest {
     @Test
     void theIndexContinuesAndFollowsDataThatWasTakenBack() throws IOException {
         String id;
-        try (LogServer server = start("data", "0")) {
-            Searches project = Searches.ofNewProject(server);
+        try (LogServerFixture server = start("data", "0")) {
+            SearchFixture project = SearchFixture.ofNewProject(server);
             id = project.project();
             project.upload("kept");
             assertThat(project.await(1).has("rebuilt_ms")).isFalse();
         }
         copy(folder.resolve("data"), folder.resolve("backup"));
-        try (LogServer server = start("data", "0")) {
-            Searches project = new Searches(server, id);
+        try (LogServerFixture server = start("data", "0")) {
+            SearchFixture project = new SearchFixture(server, id);
             project.upload("lost");
             assertThat(project.await(2).has("rebuilt_ms")).isFalse();
             assertThat(server.store().counters().indexed.sum()).isEqualTo(1);
         }
         // Another record gets the offset of the lost one, while the index cannot write.
-        try (LogServer server = start("backup", "64tb")) {
-            Searches project = new Searches(server, id);
+        try (LogServerFixture server = start("backup", "64tb")) {
+            SearchFixture project = new SearchFixture(server, id);
             project.upload("instead");
             Eventually.untilAskingRarely(
                     () -> project.ask("/search/index").text().contains("paused"));
@@ -94,8 +94,8 @@ class IndexRecoveryTest {
         }
         Files.move(index("backup"), folder.resolve("unused"));
         copy(index("data"), index("backup"));
-        try (LogServer server = start("backup", "0")) {
-            Searches project = new Searches(server, id);
+        try (LogServerFixture server = start("backup", "0")) {
+            SearchFixture project = new SearchFixture(server, id);
             project.await(2);
             assertThat(project.find("lost")).isEmpty();
             assertThat(project.find("kept OR instead")).containsExactly("instead", "kept");
@@ -106,8 +106,8 @@ class IndexRecoveryTest {
     @Test
     void aStepOfTheWallClockKeepsTheIndex() {
         SteppedClock clock = new SteppedClock();
-        try (LogServer server = LogServer.start(clock)) {
-            Searches project = Searches.ofNewProject(server);
+        try (LogServerFixture server = LogServerFixture.start(clock)) {
+            SearchFixture project = SearchFixture.ofNewProject(server);
             project.upload("before");
             project.await(1);
             ProjectRooms rooms = server.store().rooms(project.project());
@@ -132,15 +132,15 @@ class IndexRecoveryTest {
     @Test
     void aDamagedOrLostIndexIsRebuilt() throws IOException {
         String id;
-        try (LogServer server = start("data", "0")) {
-            Searches project = Searches.ofNewProject(server);
+        try (LogServerFixture server = start("data", "0")) {
+            SearchFixture project = SearchFixture.ofNewProject(server);
             id = project.project();
             project.upload("one line", "another line");
             project.await(2);
         }
         damage(index("data"));
-        try (LogServer server = start("data", "0")) {
-            Searches project = new Searches(server, id);
+        try (LogServerFixture server = start("data", "0")) {
+            SearchFixture project = new SearchFixture(server, id);
             assertThat(project.await(2).path("rebuilt_reason").asText()).contains("damaged");
 
             damage(index("data"));
@@ -155,8 +155,8 @@ class IndexRecoveryTest {
             assertThat(project.find("another")).containsExactly("another line");
         }
         Files.move(index("data"), folder.resolve("unused"));
-        try (LogServer server = start("data", "0")) {
-            assertThat(new Searches(server, id).await(2).path("rebuilt_reason").asText())
+        try (LogServerFixture server = start("data", "0")) {
+            assertThat(new SearchFixture(server, id).await(2).path("rebuilt_reason").asText())
                     .contains("missing");
         }
     }

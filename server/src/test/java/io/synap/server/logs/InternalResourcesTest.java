@@ -12,11 +12,11 @@ import io.synap.client.queue.QueuePage;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.RoomInfo;
 import io.synap.server.Eventually;
-import io.synap.server.LateMajority;
+import io.synap.server.DelayedQuorum;
 import io.synap.server.command.CommandCatalogue;
 import io.synap.server.command.CommandSpec;
 import io.synap.server.lifecycle.TestServer;
-import io.synap.server.logs.LogServer.Answer;
+import io.synap.server.logs.LogServerFixture.Answer;
 import io.synap.server.mcp.McpClient;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
@@ -38,7 +38,7 @@ final class InternalResourcesTest {
             .filter(spec -> spec.name().startsWith("queue.") && !spec.name().matches(".*(list|subscribe)"))
             .toList();
 
-    private static LogServer server;
+    private static LogServerFixture server;
     private static String operator = "";
     private static String inspector = "";
     private static String harmless = "";
@@ -54,7 +54,7 @@ final class InternalResourcesTest {
             "resp.port=0",
             "jobs.webhook_hosts=[127.0.0.1]"
         };
-        server = LogServer.start(settings);
+        server = LogServerFixture.start(settings);
         operator = key("*", "read", "write", "configure");
         inspector = key("queue", "inspect");
         harmless = key("*", "all", "-@dangerous");
@@ -68,7 +68,7 @@ final class InternalResourcesTest {
         ask(operator, "POST", "jobs/hook/run", "{'key':'k','delay_ms':86400000}")
                 .ok();
         server.close();
-        server = LogServer.start(settings);
+        server = LogServerFixture.start(settings);
         waitingJob = ask(operator, "GET", "jobs/runs/hook:k", "").ok();
     }
 
@@ -184,7 +184,7 @@ final class InternalResourcesTest {
                 .contains("queue_list", "queue_messages")
                 .doesNotContain("queue_receive");
         assertThatThrownBy(() -> key("kv", "inspect")).hasMessageContaining("only for the resources queue");
-        assumeFalse(LateMajority.EVERYWHERE, "with a late majority no use raises the level");
+        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
         assertThat(TestServer.node(server.server()).featureLevel().get()).isEqualTo(5);
     }
 

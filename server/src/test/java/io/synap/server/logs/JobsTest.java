@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpServer;
-import io.synap.analysis.job.Jobs;
-import io.synap.analysis.notification.Outside;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.job.JobService;
+import io.synap.analysis.notification.OutboundTransport;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.Nack;
 import io.synap.client.queue.PublishOptions;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 
 /** Jobs with workers that know only queues, and with webhooks to a receiver of the test. */
 class JobsTest {
-    private static final LogServer SERVER = LogServer.start(
+    private static final LogServerFixture SERVER = LogServerFixture.start(
             "jobs.webhook_hosts=[127.0.0.1, hooks.invalid]", "jobs.waiting_max=4", "jobs.history_max=3");
     private static final String WORKER = "'handler':'worker','backoff_ms':10";
 
@@ -46,7 +46,7 @@ class JobsTest {
     }
 
     private static JsonNode json(String text) {
-        return Json.read(text.getBytes(UTF_8), JsonNode.class);
+        return SnakeCaseJson.read(text.getBytes(UTF_8), JsonNode.class);
     }
 
     private static String reported(String request) {
@@ -57,7 +57,7 @@ class JobsTest {
 
     @Test
     void historyFollowsAWorkerThatOnlyNacksAndAcks() {
-        JobQueue jobs = new JobQueue(SERVER, WORKER);
+        JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String id = SERVER.post(
                         "/api/v1/jobs/" + jobs.type + "/run", "{\"payload\":{\"to\":\"\"}}", "x-request-id", jobs.type)
                 .ok()
@@ -81,9 +81,9 @@ class JobsTest {
 
     @Test
     void attemptsThatNoLookHasSeenAreCounted() {
-        Jobs service = TestServer.logs(SERVER.server()).analysis().jobs();
+        JobService service = TestServer.logs(SERVER.server()).analysis().jobs();
         service.stop();
-        JobQueue jobs = new JobQueue(SERVER, WORKER);
+        JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String done = jobs.run("{}");
         String given = jobs.run("{}");
         try {
@@ -100,7 +100,7 @@ class JobsTest {
 
     @Test
     void aLeaseThatEndsIsAnAttemptAndARedriveContinuesTheRun() {
-        JobQueue jobs = new JobQueue(SERVER, WORKER + ",'attempts_max':1,'timeout_ms':100");
+        JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER + ",'attempts_max':1,'timeout_ms':100");
         String id = SERVER.post("/api/v1/jobs/" + jobs.type + "/run", "", "x-request-id", jobs.type)
                 .ok()
                 .path("id")
@@ -121,8 +121,8 @@ class JobsTest {
 
     @Test
     void aRedriveThatNoLookHasSeenEndsItsOwnRunOnly() {
-        Jobs service = TestServer.logs(SERVER.server()).analysis().jobs();
-        JobQueue jobs = new JobQueue(SERVER, WORKER);
+        JobService service = TestServer.logs(SERVER.server()).analysis().jobs();
+        JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         List<String> ids = List.of(jobs.run("{}"), jobs.run("{}"), jobs.run("{}"));
         ids.forEach(_ -> jobs.queues.reject(jobs.receive(), "first"));
         List<Long> letters = ids.stream()
@@ -149,7 +149,7 @@ class JobsTest {
 
     @Test
     void aWorkerReportsOnAMessageThatAClientHasPublished() {
-        JobQueue jobs = new JobQueue(SERVER, WORKER);
+        JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         jobs.queues.publish(jobs.name, "plain", PublishOptions.none().header("correlation_id", jobs.type));
         Delivery<String> delivery = jobs.receive();
         JsonNode run = jobs.post(
@@ -170,7 +170,7 @@ class JobsTest {
 
     @Test
     void queueAndHistoryAreBoundedAndAPurgedJobIsCancelled() {
-        JobQueue jobs = new JobQueue(SERVER, WORKER);
+        JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         List<String> ids = Stream.of("a", "b", "a", "c", "d")
                 .map(key -> jobs.run("{'key':'" + key + "'}"))
                 .distinct()
@@ -204,7 +204,7 @@ class JobsTest {
                 });
         receiver.start();
         try {
-            JobQueue jobs = new JobQueue(
+            JobQueueFixture jobs = new JobQueueFixture(
                     SERVER,
                     "'handler':'webhook','backoff_ms':10,'url':'http://127.0.0.1:"
                             + receiver.getAddress().getPort() + "/token'");
@@ -241,18 +241,18 @@ class JobsTest {
         AtomicReference<String> address = new AtomicReference<>("127.0.0.2");
         List<Object> connected = new CopyOnWriteArrayList<>();
         // A resolver and a client that open no socket.
-        Outside outside = (Outside) Proxy.newProxyInstance(
-                Outside.class.getClassLoader(), new Class<?>[] {Outside.class}, (_, method, arguments) -> {
+        OutboundTransport outboundTransport = (OutboundTransport) Proxy.newProxyInstance(
+                OutboundTransport.class.getClassLoader(), new Class<?>[] {OutboundTransport.class}, (_, method, arguments) -> {
                     if (method.getName().equals("resolve")) {
                         return CompletableFuture.completedFuture(List.of(InetAddress.ofLiteral(address.get())));
                     }
                     connected.add(arguments[1]);
                     return CompletableFuture.completedFuture(204);
                 });
-        Jobs service = TestServer.logs(SERVER.server()).analysis().jobs();
-        Jobs own = new Jobs(SERVER.store(), outside, (_, _, _, _, _) -> {}, new Jobs.Parts(Map::of, (_, _) -> false));
+        JobService service = TestServer.logs(SERVER.server()).analysis().jobs();
+        JobService own = new JobService(SERVER.store(), outboundTransport, (_, _, _, _, _) -> {}, new JobService.Parts(Map::of, (_, _) -> false));
         service.stop();
-        JobQueue jobs = new JobQueue(SERVER, "'handler':'webhook','url':'https://hooks.invalid/'");
+        JobQueueFixture jobs = new JobQueueFixture(SERVER, "'handler':'webhook','url':'https://hooks.invalid/'");
         try {
             String id = jobs.run("{}");
             own.start();
@@ -275,7 +275,7 @@ class JobsTest {
 
     @Test
     void wrongRequestsAreRefusedWithTheReason() {
-        JobQueue jobs = new JobQueue(SERVER, WORKER);
+        JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String schedule = "/schedules|{'id':'s','type':'" + jobs.type + "',";
         for (String line : List.of(
                 "/absent/run|{}|has no handler",
@@ -293,7 +293,7 @@ class JobsTest {
                 schedule + "'cron':'@daily','jitter_ms':1e18}|jitter_ms",
                 schedule + "'cron':'@daily','missed':'some'}|missed must be")) {
             String[] parts = line.split("\\|", -1);
-            LogServer.Answer answer = jobs.post(parts[0], parts[1]);
+            LogServerFixture.Answer answer = jobs.post(parts[0], parts[1]);
             assertThat(answer.toString()).startsWith("4").contains(parts[2]);
         }
         assertThat(jobs.get("").findValuesAsText("type")).doesNotContain("t");

@@ -33,7 +33,7 @@ class KnowledgeAccuracyTest {
         samples = new KnowledgeSamples();
     }
 
-    private Figures measure(KnowledgeBase base, boolean heldOut) {
+    private Figures measure(KnowledgeBaseFixture base, boolean heldOut) {
         long first = 0;
         long wrong = 0;
         long unrelated = 0;
@@ -52,8 +52,8 @@ class KnowledgeAccuracyTest {
         return figures;
     }
 
-    private Figures measure(LogServer server) {
-        KnowledgeBase base = KnowledgeBase.in(server);
+    private Figures measure(LogServerFixture server) {
+        KnowledgeBaseFixture base = KnowledgeBaseFixture.in(server);
         base.load(samples.entries);
         Eventually.until(() ->
                 base.suggestions("text", "a").path("entries_without_vector").asInt() == 0);
@@ -63,7 +63,7 @@ class KnowledgeAccuracyTest {
 
     @Test
     void rewordedMessagesFindTheirEntriesAndOthersFindNone() {
-        Figures figures = measure(LogServer.shared());
+        Figures figures = measure(LogServerFixture.shared());
         assertThat(figures.first()).isGreaterThanOrEqualTo(22);
         assertThat(figures.unrelatedWithSuggestion()).isLessThanOrEqualTo(3);
         assertThat(figures.wrongFirst()).isLessThanOrEqualTo(1);
@@ -74,7 +74,7 @@ class KnowledgeAccuracyTest {
     void theModelFindsThemToo() {
         String folder = System.getProperty("synap.model", "");
         assumeTrue(!folder.isEmpty(), "The embedding model is missing: name its folder with -Dsynap.model");
-        try (LogServer server = LogServer.start("logs.model_folder=" + folder)) {
+        try (LogServerFixture server = LogServerFixture.start("logs.model_folder=" + folder)) {
             assertThat(measure(server).first()).isGreaterThanOrEqualTo(24);
         }
     }
@@ -82,7 +82,7 @@ class KnowledgeAccuracyTest {
     @Test
     @Tag("nightly")
     void fewPatternsOfOtherSystemsGetASuggestion() throws IOException {
-        KnowledgeBase base = KnowledgeBase.in(LogServer.shared());
+        KnowledgeBaseFixture base = KnowledgeBaseFixture.in(LogServerFixture.shared());
         base.load(samples.entries);
         try (Stream<Path> files = Files.walk(Loghub.folder())) {
             for (Path file : files.filter(each -> each.toString().endsWith("_2k.log"))
@@ -112,8 +112,8 @@ class KnowledgeAccuracyTest {
     @Tag("nightly")
     void entriesAreFoundAmongTenThousandOthers() {
         long seed = Long.getLong("synap.seed", System.nanoTime());
-        try (LogServer server = LogServer.start("logs.knowledge_entries_max=30000")) {
-            KnowledgeBase base = KnowledgeBase.in(server);
+        try (LogServerFixture server = LogServerFixture.start("logs.knowledge_entries_max=30000")) {
+            KnowledgeBaseFixture base = KnowledgeBaseFixture.in(server);
             base.load(samples.entries);
             var _ = base.ids("disk");
             samples.loadTenThousand(base, new Random(seed));

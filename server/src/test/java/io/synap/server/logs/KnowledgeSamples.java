@@ -40,7 +40,7 @@ final class KnowledgeSamples {
     }
 
     /** Loads entries that consist of random words from the questions. */
-    void loadTenThousand(KnowledgeBase base, Random random) {
+    void loadTenThousand(KnowledgeBaseFixture base, Random random) {
         List<String> words = questions.stream()
                 .flatMap(each -> List.of(each.text().split("[^A-Za-z]+", -1)).stream())
                 .filter(word -> word.length() > 2)

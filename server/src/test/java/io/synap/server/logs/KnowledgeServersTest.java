@@ -24,12 +24,12 @@ class KnowledgeServersTest {
     @TempDir
     Path folder;
 
-    private static KnowledgeBase user(KnowledgeBase admin, String name, String actions) {
+    private static KnowledgeBaseFixture user(KnowledgeBaseFixture admin, String name, String actions) {
         String grant = "[{'resource':'logs:shop','actions':[" + actions + "]}]";
         JsonNode token = admin.ask(
                         "POST /api/v1/auth/tokens", "{'username':'" + name + "','permissions':" + grant + "}")
                 .ok();
-        return new KnowledgeBase(admin.server(), "shop", token.path("token").asText());
+        return new KnowledgeBaseFixture(admin.server(), "shop", token.path("token").asText());
     }
 
     @Test
@@ -41,14 +41,14 @@ class KnowledgeServersTest {
             "logs.knowledge_entries_max=3"
         };
         List<JsonNode> before;
-        try (LogServer server = LogServer.start(settings)) {
-            KnowledgeBase admin = new KnowledgeBase(server, "shop", ADMIN);
+        try (LogServerFixture server = LogServerFixture.start(settings)) {
+            KnowledgeBaseFixture admin = new KnowledgeBaseFixture(server, "shop", ADMIN);
             admin.ask("POST /api/v1/projects", "{'id':'shop'}").ok();
             admin.add("'id':'a'," + DISK);
             admin.add("'id':'b'," + DISK);
             assertThat(admin.ask("POST /knowledge", "{'title':'C','cause':'x'}").text())
                     .contains("logs.knowledge_entries_max");
-            KnowledgeBase other = new KnowledgeBase(server, "bank", ADMIN);
+            KnowledgeBaseFixture other = new KnowledgeBaseFixture(server, "bank", ADMIN);
             other.ask("POST /api/v1/projects", "{'id':'bank'}").ok();
             other.add("'title':'Printer jam'");
             assertThat(other.ask("POST /knowledge", "{'title':'C','cause':'x'}").text())
@@ -58,16 +58,16 @@ class KnowledgeServersTest {
             eachUserHasOneVote(user(admin, "ann", "'read','write'"), user(admin, "bob", "'read','write'"));
             before = state(admin);
         }
-        try (LogServer server = LogServer.start(settings)) {
-            assertThat(state(new KnowledgeBase(server, "shop", ADMIN))).isEqualTo(before);
+        try (LogServerFixture server = LogServerFixture.start(settings)) {
+            assertThat(state(new KnowledgeBaseFixture(server, "shop", ADMIN))).isEqualTo(before);
         }
     }
 
-    private static List<JsonNode> state(KnowledgeBase base) {
+    private static List<JsonNode> state(KnowledgeBaseFixture base) {
         return List.of(base.get("/knowledge"), base.get("/knowledge/a/versions"), base.suggestions("text", MESSAGE));
     }
 
-    private static void noAnswerShowsAnEntryWithoutRead(KnowledgeBase shipper) {
+    private static void noAnswerShowsAnEntryWithoutRead(KnowledgeBaseFixture shipper) {
         Map.of(
                         "PUT /knowledge/a/feedback", "{'helpful':true}",
                         "DELETE /knowledge/a/feedback", "",
@@ -80,7 +80,7 @@ class KnowledgeServersTest {
                                 .contains("read on logs:shop"));
     }
 
-    private static void publishingNeedsAdmin(KnowledgeBase admin, KnowledgeBase editor) {
+    private static void publishingNeedsAdmin(KnowledgeBaseFixture admin, KnowledgeBaseFixture editor) {
         String refusal = "admin on logs:shop";
         assertThat(editor.ask("PUT /knowledge/a", "{'visibility':'public'}").text())
                 .contains(refusal);
@@ -104,9 +104,9 @@ class KnowledgeServersTest {
         admin.ask("POST /knowledge/a/restore", "{}").ok();
     }
 
-    private static void eachUserHasOneVote(KnowledgeBase ann, KnowledgeBase bob) {
+    private static void eachUserHasOneVote(KnowledgeBaseFixture ann, KnowledgeBaseFixture bob) {
         assertThat(ann.ids(MESSAGE)).containsExactly("a", "b");
-        for (KnowledgeBase voter : List.of(ann, ann, bob)) {
+        for (KnowledgeBaseFixture voter : List.of(ann, ann, bob)) {
             voter.ask("PUT /knowledge/b/feedback", "{'helpful':true}").ok();
         }
         assertThat(ann.suggest("text", MESSAGE).getFirst().toString())
@@ -126,9 +126,9 @@ class KnowledgeServersTest {
     @Test
     @Tag("nightly")
     void eachMemberHasTheChangesOfTheLeadersBeforeIt() throws IOException {
-        List<LogServer> members = LogServer.cluster(folder, 3);
+        List<LogServerFixture> members = LogServerFixture.cluster(folder, 3);
         try {
-            KnowledgeBase base = new KnowledgeBase(members.getFirst(), "shop", "");
+            KnowledgeBaseFixture base = new KnowledgeBaseFixture(members.getFirst(), "shop", "");
             Eventually.untilAskingRarely(
                     () -> base.ask("GET /api/v1/projects", "").status() == 200);
             base.ask("POST /api/v1/projects", "{'id':'shop'}").ok();
@@ -145,8 +145,8 @@ class KnowledgeServersTest {
                         .ok();
                 Eventually.untilAskingRarely(
                         () -> base.ask("GET /knowledge", "").status() == 200);
-                for (LogServer member : members) {
-                    KnowledgeBase there = new KnowledgeBase(member, "shop", "");
+                for (LogServerFixture member : members) {
+                    KnowledgeBaseFixture there = new KnowledgeBaseFixture(member, "shop", "");
                     Eventually.untilAskingRarely(
                             () -> there.ask("GET /knowledge", "").status() == 200);
                     assertThat(there.ids(MESSAGE)).containsExactly("e" + round);
@@ -161,7 +161,7 @@ class KnowledgeServersTest {
                 }
             }
         } finally {
-            members.forEach(LogServer::close);
+            members.forEach(LogServerFixture::close);
         }
     }
 }

@@ -3,7 +3,7 @@ package io.synap.server.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.logs.LogServer.Answer;
+import io.synap.server.logs.LogServerFixture.Answer;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -19,10 +19,10 @@ import org.junit.jupiter.api.Timeout;
 class KnowledgeTest {
     private static final String DISK = "'id':'disk','title':'Disk full','template':'no space left on device <*>'";
 
-    private final KnowledgeBase base = KnowledgeBase.in(LogServer.shared());
+    private final KnowledgeBaseFixture base = KnowledgeBaseFixture.in(LogServerFixture.shared());
 
     /** Uploads lines, and returns the id of the pattern of the last one. */
-    private static String mine(KnowledgeBase in, String lines) {
+    private static String mine(KnowledgeBaseFixture in, String lines) {
         in.ask("POST /files?wait=true", lines + "\n").ok();
         return in.get("/logs?limit=1").at("/data/0/pattern_id").asText();
     }
@@ -206,7 +206,7 @@ class KnowledgeTest {
 
     @Test
     void aPublicEntryReachesOtherProjectsAndTellsNothingElse() {
-        KnowledgeBase other = KnowledgeBase.in(base.server());
+        KnowledgeBaseFixture other = KnowledgeBaseFixture.in(base.server());
         String line = "the quokka feeder 3 is jammed in " + base.project().replaceAll("\\d", "x");
         String pattern = mine(base, line);
         String otherPattern = mine(other, line);
@@ -267,7 +267,7 @@ class KnowledgeTest {
         base.load(IntStream.range(0, 80)
                 .mapToObj(i -> Map.of("id", "e" + i, "title", "Größe 😀 " + i, "solution", "line\n".repeat(3000)))
                 .toList());
-        KnowledgeBase copy = KnowledgeBase.in(base.server());
+        KnowledgeBaseFixture copy = KnowledgeBaseFixture.in(base.server());
         JsonNode first = base.get("/knowledge-export");
         JsonNode last = base.get("/knowledge-export?after=" + first.path("next").asText());
         assertThat(last.has("next")).isFalse();

@@ -2,9 +2,9 @@ package io.synap.server.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.analysis.index.Criteria;
-import io.synap.analysis.index.Search;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.index.SearchCriteria;
+import io.synap.analysis.index.IndexSearch;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +17,7 @@ class LogIndexTest {
     private static final Duration TIME = Duration.ofMinutes(1);
     private static final long START = 1_700_000_000_000_000_000L;
 
-    private final LogServer server = LogServer.shared();
+    private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();
 
     @Test
@@ -30,14 +30,14 @@ class LogIndexTest {
         assertThat(server.post("/loki/api/v1/push", push, "X-Scope-OrgID", project, "Content-Type", "application/json")
                         .status())
                 .isEqualTo(204);
-        new Searches(server, project).await(4);
+        new SearchFixture(server, project).await(4);
 
         assertThat(read(labels -> true, List.of(), false))
                 .containsExactly("a first timeouts", "b second", "a third timeout", "b fourth timeout");
         assertThat(read(labels -> "a".equals(labels.get("app")), List.of("d time"), true))
                 .containsExactly("a third timeout");
         assertThat(server.index()
-                        .count(project, Json.MAPPER.createObjectNode().put("q", "timeout"), TIME)
+                        .count(project, SnakeCaseJson.MAPPER.createObjectNode().put("q", "timeout"), TIME)
                         .value())
                 .isEqualTo(2);
     }
@@ -45,8 +45,8 @@ class LogIndexTest {
     private List<String> read(
             Predicate<SortedMap<String, String>> streams, List<String> substrings, boolean newestFirst) {
         List<String> all = new ArrayList<>();
-        try (Search search =
-                server.index().search(Criteria.ofStreams(project, START, START + 5, streams, substrings), TIME)) {
+        try (IndexSearch search =
+                server.index().search(SearchCriteria.ofStreams(project, START, START + 5, streams, substrings), TIME)) {
             search.read(
                     newestFirst,
                     null,

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import io.synap.analysis.parse.Entry;
+import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.store.LogRecord;
 import io.synap.analysis.store.ProjectRooms;
-import io.synap.analysis.store.Source;
+import io.synap.analysis.store.LogSourceDefinition;
 import io.synap.client.room.From;
 import io.synap.server.Eventually;
-import io.synap.server.Ports;
+import io.synap.server.TestPorts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -39,12 +39,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LogSourcesTest {
     private static final InetAddress LOOPBACK = InetAddress.ofLiteral("127.0.0.1");
 
-    private LogServer server = LogServer.shared();
+    private LogServerFixture server = LogServerFixture.shared();
     private String project = server.newProject();
 
     @AfterEach
     void endSources() {
-        LogServer.shared().delete("/api/v1/projects/" + project);
+        LogServerFixture.shared().delete("/api/v1/projects/" + project);
     }
 
     private String path(String rest) {
@@ -52,12 +52,12 @@ class LogSourcesTest {
     }
 
     /** @param members of JSON, with single quotes */
-    private LogServer.Answer create(String members) {
+    private LogServerFixture.Answer create(String members) {
         return server.post(path(""), "{" + members.replace('\'', '"') + "}");
     }
 
     private int listen(String type) throws IOException {
-        int port = Ports.free();
+        int port = TestPorts.free();
         assertThat(create("'id':'s','type':'" + type + "','port':" + port)
                         .ok()
                         .path("state")
@@ -66,7 +66,7 @@ class LogSourcesTest {
         return port;
     }
 
-    private List<Entry> entries() {
+    private List<ParsedLogEntry> entries() {
         ProjectRooms rooms = server.store().rooms(project);
         return rooms.events(rooms.records(), From.first())
                 .flatMap(event -> LogRecord.decode(event.value()).stream())
@@ -90,7 +90,7 @@ class LogSourcesTest {
     }
 
     private void awaitBodies(String... bodies) {
-        until(() -> assertThat(entries()).extracting(Entry::body).containsExactlyInAnyOrder(bodies));
+        until(() -> assertThat(entries()).extracting(ParsedLogEntry::body).containsExactlyInAnyOrder(bodies));
     }
 
     private void awaitReason(String id, String reason) {
@@ -152,19 +152,19 @@ class LogSourcesTest {
 
     @Test
     void onlyStartedSourcesCountForTheLimit() {
-        try (LogServer own = LogServer.start()) {
+        try (LogServerFixture own = LogServerFixture.start()) {
             server = own;
             project = own.newProject();
             for (int i = 0; i < 32; i++) {
                 // Stored directly, so that they do not run.
-                Source stored = new Source(
+                LogSourceDefinition stored = new LogSourceDefinition(
                         "other", "s" + i, "s", "command", "", 0, "", "", "hello", "", Map.of(), 0, false, 1, 0);
-                own.store().catalogue().put(Source.KIND, "other", stored.id(), stored);
+                own.store().catalogue().put(LogSourceDefinition.KIND, "other", stored.id(), stored);
             }
             assertThat(create("'type':'command','command':'hello'").code()).isEqualTo("LIMIT_REACHED");
 
-            Source first = own.store().catalogue().list(Source.KIND).getFirst();
-            own.store().catalogue().put(Source.KIND, "other", first.id(), first.with(true, 0));
+            LogSourceDefinition first = own.store().catalogue().list(LogSourceDefinition.KIND).getFirst();
+            own.store().catalogue().put(LogSourceDefinition.KIND, "other", first.id(), first.with(true, 0));
 
             assertThat(create("'type':'command','command':'hello'").status()).isEqualTo(201);
         }
@@ -248,7 +248,7 @@ class LogSourcesTest {
         create("'type':'command','command':'hello','interval_ms':100").ok();
 
         awaitReason("failing", "status 1");
-        until(() -> assertThat(entries()).extracting(Entry::body).startsWith("hello", "hello"));
+        until(() -> assertThat(entries()).extracting(ParsedLogEntry::body).startsWith("hello", "hello"));
     }
 
     @Test
@@ -261,7 +261,7 @@ class LogSourcesTest {
             """);
         create("'id':'s','type':'command','command':'script'").ok();
         until(() -> assertThat(entries()).hasSize(2));
-        List<String> bodies = entries().stream().map(Entry::body).sorted().toList();
+        List<String> bodies = entries().stream().map(ParsedLogEntry::body).sorted().toList();
         ProcessHandle child =
                 ProcessHandle.of(Long.parseLong(bodies.getFirst())).orElseThrow();
         assertThat(bodies.getLast()).isEqualTo("variables");
@@ -331,7 +331,7 @@ class LogSourcesTest {
                 "persistence.enabled=true",
                 "persistence.dir=" + folder.resolve("data"),
                 "logs.allowed_folders=[" + folder + "]");
-        try (LogServer first = LogServer.start(sets.toArray(String[]::new))) {
+        try (LogServerFixture first = LogServerFixture.start(sets.toArray(String[]::new))) {
             server = first;
             project = first.newProject();
             create("'type':'file','path':'" + file + "'").ok();
@@ -340,7 +340,7 @@ class LogSourcesTest {
         }
         Files.writeString(file, "two\n", StandardOpenOption.APPEND);
 
-        try (LogServer second = LogServer.start(
+        try (LogServerFixture second = LogServerFixture.start(
                 Stream.concat(sets.stream(), Stream.of("logs.allowed_ports=[]")).toArray(String[]::new))) {
             server = second;
             awaitBodies("one", "two");

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
-import io.synap.analysis.tail.Tail;
+import io.synap.analysis.tail.LiveTailSubscription;
 import io.synap.analysis.tail.TailCursor;
-import io.synap.analysis.tail.Tails;
+import io.synap.analysis.tail.LiveTailService;
 import io.synap.client.room.Trim;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.Attempts;
+import io.synap.server.TimingRetries;
 import io.synap.server.Eventually;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -38,7 +38,7 @@ class LogTailTest {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-    private final LogServer server = LogServer.shared();
+    private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();
     private final String path = "/api/v1/projects/" + project;
     private final ProjectRooms rooms = server.store().rooms(project);
@@ -69,7 +69,7 @@ class LogTailTest {
     }
 
     private static JsonNode json(String text) {
-        return Json.read(text.getBytes(StandardCharsets.UTF_8), JsonNode.class);
+        return SnakeCaseJson.read(text.getBytes(StandardCharsets.UTF_8), JsonNode.class);
     }
 
     private static String body(JsonNode event) {
@@ -185,19 +185,19 @@ class LogTailTest {
         awaitBatches(1);
         TailCursor start = new TailCursor(rooms.rooms().info(rooms.records()).epoch(), 0, 0);
         // The end of a time slice also cuts a batch short.
-        Attempts.untilOnePasses(_ -> assertMemoryIsBounded(lines, start));
+        TimingRetries.untilOnePasses(_ -> assertMemoryIsBounded(lines, start));
     }
 
     private void assertMemoryIsBounded(List<String> lines, TailCursor start) throws Exception {
-        try (Tails tails = new Tails(server::store)) {
+        try (LiveTailService tails = new LiveTailService(server::store)) {
             List<Reader> readers = new ArrayList<>();
-            IntStream.range(0, Tails.TAILS_MAX).forEach(_ -> readers.add(new Reader(tails, start)));
+            IntStream.range(0, LiveTailService.TAILS_MAX).forEach(_ -> readers.add(new Reader(tails, start)));
             assertThatThrownBy(() -> new Reader(tails, start)).hasMessageContaining("at most 1000 live tails");
 
             long held = 0;
             Iterator<Reader> slow = readers.iterator();
             Reader last;
-            List<Tail.Update> taken;
+            List<LiveTailSubscription.Update> taken;
             do {
                 last = slow.next();
                 taken = last.next();
@@ -207,12 +207,12 @@ class LogTailTest {
             } while (taken.size() == lines.size());
             assertThat(held).isBetween(16L << 20, 17L << 20);
 
-            List<Tail.Update> all = new ArrayList<>(taken);
+            List<LiveTailSubscription.Update> all = new ArrayList<>(taken);
             while (all.size() < lines.size()) {
                 all.addAll(last.next());
             }
             assertThat(all)
-                    .map(each -> Json.read(Objects.requireNonNull(each.json()), JsonNode.class)
+                    .map(each -> SnakeCaseJson.read(Objects.requireNonNull(each.json()), JsonNode.class)
                             .path("body")
                             .asText())
                     .isEqualTo(lines);
@@ -221,7 +221,7 @@ class LogTailTest {
         }
     }
 
-    private boolean opens(Tails tails, TailCursor start) {
+    private boolean opens(LiveTailService tails, TailCursor start) {
         try {
             new Reader(tails, start).tail.close();
             return true;
@@ -230,23 +230,23 @@ class LogTailTest {
         }
     }
 
-    private final class Reader implements Tail.Listener {
-        final Tail tail;
-        private final BlockingQueue<List<Tail.Update>> received = new LinkedBlockingQueue<>(1000);
+    private final class Reader implements LiveTailSubscription.Listener {
+        final LiveTailSubscription tail;
+        private final BlockingQueue<List<LiveTailSubscription.Update>> received = new LinkedBlockingQueue<>(1000);
 
-        Reader(Tails tails, TailCursor start) {
-            tail = tails.open(project, Json.MAPPER.createObjectNode(), start, this);
+        Reader(LiveTailService tails, TailCursor start) {
+            tail = tails.open(project, SnakeCaseJson.MAPPER.createObjectNode(), start, this);
         }
 
-        List<Tail.Update> next() throws InterruptedException {
+        List<LiveTailSubscription.Update> next() throws InterruptedException {
             tail.next();
-            List<Tail.Update> updates = received.take();
+            List<LiveTailSubscription.Update> updates = received.take();
             assertThat(updates).as("the tail has ended").isNotEmpty();
             return updates;
         }
 
         @Override
-        public void updates(List<Tail.Update> updates) {
+        public void updates(List<LiveTailSubscription.Update> updates) {
             received.add(updates);
         }
 
@@ -278,7 +278,7 @@ class LogTailTest {
 
         @Override
         public @Nullable CompletionStage<?> onClose(WebSocket from, int status, String reason) {
-            received.add(Json.MAPPER
+            received.add(SnakeCaseJson.MAPPER
                     .createObjectNode()
                     .put("status", status)
                     .put("reason", reason)

@@ -3,12 +3,12 @@ package io.synap.server.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.analysis.store.LogCounters;
+import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.client.queue.PurgeScope;
 import io.synap.server.Eventually;
 import io.synap.server.lifecycle.TestServer;
-import io.synap.server.logs.LogServer.Answer;
-import io.synap.server.node.Role;
+import io.synap.server.logs.LogServerFixture.Answer;
+import io.synap.server.node.ReplicationRole;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -45,11 +45,11 @@ class LogsBudgetTest {
         return new String(random.ints(length, 'g', 'z').toArray(), 0, length);
     }
 
-    private static Answer upload(LogServer server, String project, String text) {
+    private static Answer upload(LogServerFixture server, String project, String text) {
         return server.post(PROJECTS + project + "/files?wait=true", text);
     }
 
-    private static long recordBytes(LogServer server, String project) {
+    private static long recordBytes(LogServerFixture server, String project) {
         return server.get(PROJECTS + project + "/streaming/stats")
                 .ok()
                 .at("/records/bytes")
@@ -66,7 +66,7 @@ class LogsBudgetTest {
 
     @Test
     void largestProjectsLoseTheirOldestRecordsAndAQuietOneNone() {
-        try (LogServer server = LogServer.start("logs.stored_bytes_max=8mb", "logs.project_ceilings={capped: 1mb}")) {
+        try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=8mb", "logs.project_ceilings={capped: 1mb}")) {
             String quiet = server.newProject();
             upload(server, quiet, lines(10)).ok();
             long kept = recordBytes(server, quiet);
@@ -85,7 +85,7 @@ class LogsBudgetTest {
 
     @Test
     void projectWithoutRetentionIsRefusedAtItsCeilingAndLosesNothing() {
-        try (LogServer server = LogServer.start("logs.project_bytes_max=1mb")) {
+        try (LogServerFixture server = LogServerFixture.start("logs.project_bytes_max=1mb")) {
             server.post("/api/v1/projects", "{\"id\":\"audit\",\"retention_bytes\":0}")
                     .ok();
             String first = upload(server, "audit", lines(100)).ok().path("id").asText();
@@ -102,7 +102,7 @@ class LogsBudgetTest {
 
     @Test
     void fullBacklogLeavesMemoryForOtherProjectsAndTheirNumberIsBounded() {
-        try (LogServer server = LogServer.start("logs.stored_bytes_max=4mb", "logs.worker_threads=0")) {
+        try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb", "logs.worker_threads=0")) {
             String busy = PROJECTS + server.newProject() + "/logs";
 
             assertThat(firstRefusal(Stream.generate(() -> server.post(busy, lines(10)))))
@@ -117,7 +117,7 @@ class LogsBudgetTest {
 
     @Test
     void jobsAreRefusedAtTheirShareAlsoWithQueueCommands() {
-        try (LogServer server = LogServer.start("logs.stored_bytes_max=4mb")) {
+        try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
             for (String type : List.of("busy", "quiet")) {
                 server.post(JOBS, "{\"type\":\"" + type + "\",\"handler\":\"worker\"}")
                         .ok();
@@ -134,7 +134,7 @@ class LogsBudgetTest {
             String rest = "\",\"type\":\"busy\",\"cron\":\"@daily\",\"paused\":true,\"payload\":\"" + "x".repeat(8000)
                     + "\"}";
             assertThat(firstRefusal(Stream.generate(
-                            () -> server.post(JOBS + "/schedules", "{\"id\":\"" + LogServer.newId() + rest))))
+                            () -> server.post(JOBS + "/schedules", "{\"id\":\"" + LogServerFixture.newId() + rest))))
                     .contains("logs.stored_bytes_max");
             server.post(JOBS + "/busy/run", LARGE_JOB).ok();
         }
@@ -142,8 +142,8 @@ class LogsBudgetTest {
 
     @Test
     void builtInJobsRunWhileOtherTypesFillTheShare() {
-        try (LogServer server = LogServer.start("logs.stored_bytes_max=4mb")) {
-            JobQueue jobs = new JobQueue(server, "'handler':'worker'");
+        try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
+            JobQueueFixture jobs = new JobQueueFixture(server, "'handler':'worker'");
             jobs.run(LARGE_JOB);
             jobs.queues.publish(jobs.name, LARGE_JOB.repeat(10));
 
@@ -155,8 +155,8 @@ class LogsBudgetTest {
 
     @Test
     void resultsOfJobsFromQueueCommandsDoNotFillTheShare() {
-        try (LogServer server = LogServer.start("logs.stored_bytes_max=4mb")) {
-            JobQueue jobs = new JobQueue(server, "'handler':'worker'");
+        try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
+            JobQueueFixture jobs = new JobQueueFixture(server, "'handler':'worker'");
             for (int job = 1; job <= 300; job++) {
                 jobs.queues.publish(jobs.name, "plain");
                 var delivery = jobs.receive();
@@ -174,7 +174,7 @@ class LogsBudgetTest {
 
     @Test
     void dataOfABenchmarkDoesNotCount() {
-        try (LogServer server = LogServer.start("logs.stored_bytes_max=4mb")) {
+        try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
             var rooms = server.client().rooms().blocking();
             rooms.getOrCreate("{logs}:benchmark:b");
             rooms.publish("{logs}:benchmark:b", LARGE_JOB);
@@ -186,7 +186,7 @@ class LogsBudgetTest {
     @Test
     void jobsForAHangingWebhookWaitInTheirQueueAndOtherTypesRun() throws IOException {
         try (ServerSocket hanging = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-                LogServer server = LogServer.start("logs.heap_bytes_max=8mb", "jobs.webhook_hosts=[127.0.0.1]")) {
+                LogServerFixture server = LogServerFixture.start("logs.heap_bytes_max=8mb", "jobs.webhook_hosts=[127.0.0.1]")) {
             server.post(
                             JOBS,
                             "{\"type\":\"t\",\"handler\":\"webhook\",\"concurrency\":16,\"timeout_ms\":600000,"
@@ -212,7 +212,7 @@ class LogsBudgetTest {
     @Tag("ci")
     void unreadExportGivesItsThreadToAProjectThatWaits() throws IOException {
         List<Socket> unread = new ArrayList<>();
-        try (LogServer server = LogServer.start("logs.heap_bytes_max=8mb", "http.idle_timeout_seconds=3600")) {
+        try (LogServerFixture server = LogServerFixture.start("logs.heap_bytes_max=8mb", "http.idle_timeout_seconds=3600")) {
             for (int thread = 0; thread < 4; thread++) {
                 String project = server.newProject();
                 upload(server, project, lines(1).repeat(1500)).ok();
@@ -236,9 +236,9 @@ class LogsBudgetTest {
     @Test
     @Tag("ci")
     void evictionsAndTheCeilingSurviveAFailover(@TempDir Path data) throws IOException {
-        List<LogServer> members = new ArrayList<>(LogServer.cluster(data, 3, "logs.project_bytes_max=1mb"));
+        List<LogServerFixture> members = new ArrayList<>(LogServerFixture.cluster(data, 3, "logs.project_bytes_max=1mb"));
         try {
-            LogServer first = leader(members);
+            LogServerFixture first = leader(members);
             String project = first.newProject();
             IntStream.range(0, 5)
                     .forEach(_ -> upload(first, project, lines(100)).ok());
@@ -246,33 +246,33 @@ class LogsBudgetTest {
             members.remove(first);
             first.close();
 
-            LogServer second = leader(members);
+            LogServerFixture second = leader(members);
             assertThat(recordBytes(second, project)).isEqualTo(kept);
             upload(second, project, lines(100)).ok();
             assertThat(recordBytes(second, project)).isBetween(MB / 2L, (long) MB);
         } finally {
-            members.forEach(LogServer::close);
+            members.forEach(LogServerFixture::close);
         }
     }
 
-    private static LogServer leader(List<LogServer> members) {
-        List<LogServer> found = new ArrayList<>();
+    private static LogServerFixture leader(List<LogServerFixture> members) {
+        List<LogServerFixture> found = new ArrayList<>();
         Eventually.untilAskingRarely(() -> found.addAll(members.stream()
-                .filter(each -> TestServer.node(each.server()).role() == Role.PRIMARY)
+                .filter(each -> TestServer.node(each.server()).role() == ReplicationRole.PRIMARY)
                 .toList()));
         return found.getFirst();
     }
 
     @Test
     void twoLargeProjectsShareTheHeapAndStayLoaded() {
-        try (LogServer server = LogServer.start("logs.memory_bytes_max=1mb")) {
+        try (LogServerFixture server = LogServerFixture.start("logs.memory_bytes_max=1mb")) {
             Random fixed = new Random(1);
             String distinct = Stream.generate(() -> word(fixed, 7) + " " + word(fixed, 7) + " " + word(fixed, 7) + "\n")
                     .limit(2000)
                     .collect(Collectors.joining());
             List<String> projects = List.of(server.newProject(), server.newProject());
             projects.forEach(project -> upload(server, project, distinct).ok());
-            LogCounters counters = server.store().counters();
+            LogAnalysisCounters counters = server.store().counters();
 
             projects.forEach(project -> upload(server, project, "tick").ok());
             Eventually.until(() -> counters.loadedProjects.get() == 2 && counters.memoryBytes.get() <= MB);

@@ -25,7 +25,7 @@ class LokiClientTest {
     private static final String TILL = "{app=\"till\"}";
     private static final List<String> LINES =
             IntStream.range(0, 25).mapToObj(i -> "msg=paid order=" + i).toList();
-    private static final LokiProject SHOP = new LokiProject();
+    private static final LokiFixture SHOP = new LokiFixture();
 
     @BeforeAll
     static void push() {

@@ -1,10 +1,10 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.LokiProject.SECOND;
+import static io.synap.server.logs.LokiFixture.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.server.Eventually;
 import java.util.HashMap;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Loki's query API at its limits. */
 class LokiLimitsTest {
     private static final String TILL = "{app=\"till\"}";
-    private static final LokiProject SHOP = new LokiProject();
+    private static final LokiFixture SHOP = new LokiFixture();
 
     @BeforeAll
     static void push() {
@@ -46,18 +46,18 @@ class LokiLimitsTest {
 
     @Test
     void aStreamKeepsAllOfItsManyLabels() {
-        LokiProject project = new LokiProject();
+        LokiFixture project = new LokiFixture();
         Map<String, String> labels = new HashMap<>(Map.of("service_name", "till"));
         IntStream.range(0, 60).forEach(i -> labels.put("kubernetes_pod_label_" + i, "a"));
         project.push(labels, List.of(project.entry(0, "paid")));
         project.await(1);
 
-        assertThat(project.get("series").at("/data/0")).isEqualTo(Json.MAPPER.valueToTree(labels));
+        assertThat(project.get("series").at("/data/0")).isEqualTo(SnakeCaseJson.MAPPER.valueToTree(labels));
     }
 
     @Test
     void batchesWhoseTimesOverlapAreMergedInOneOrder() {
-        LokiProject project = new LokiProject();
+        LokiFixture project = new LokiFixture();
         int streams = 20;
         for (int stream = 0; stream < streams; stream++) {
             int own = stream;
@@ -80,7 +80,7 @@ class LokiLimitsTest {
                 "direction",
                 "forward");
 
-        assertThat(LokiProject.lines(found.at("/data/result")))
+        assertThat(LokiFixture.lines(found.at("/data/result")))
                 .isEqualTo(IntStream.range(0, 1100)
                         .mapToObj(i -> i + " a" + i % streams + " " + i / 100)
                         .toList());
@@ -89,7 +89,7 @@ class LokiLimitsTest {
     @Test
     @Tag("nightly")
     void theLimitOfStreamsCountsOnlyThoseOfTheSelector() {
-        LokiProject project = new LokiProject();
+        LokiFixture project = new LokiFixture();
         List<Object> streams = IntStream.rangeClosed(0, 10_000)
                 .<Object>mapToObj(
                         i -> Map.of("stream", Map.of("app", "a" + i), "values", List.of(project.entry(i, "up"))))
@@ -97,7 +97,7 @@ class LokiLimitsTest {
         project.server.send(
                 "POST",
                 project.base + "/loki/api/v1/push",
-                Json.write(Map.of("streams", streams)),
+                SnakeCaseJson.write(Map.of("streams", streams)),
                 "Content-Type",
                 "application/json");
         Eventually.until(() -> project.get("query", "query", "count(sum by (app) (count_over_time({app=~`a.+`}[1h])))")
@@ -107,7 +107,7 @@ class LokiLimitsTest {
 
         JsonNode one = project.get("label/app/values", "query", "{app=`a9999`}");
 
-        assertThat(one).isEqualTo(LokiProject.json("{'status':'success','data':['a9999']}"));
+        assertThat(one).isEqualTo(LokiFixture.json("{'status':'success','data':['a9999']}"));
         assertThat(project.get("label/app/values").path("warnings").toString()).contains("partial");
     }
 

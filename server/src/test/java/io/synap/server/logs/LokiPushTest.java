@@ -1,10 +1,10 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.Shipped.at;
-import static io.synap.server.logs.Shipped.bodies;
-import static io.synap.server.logs.Shipped.gzip;
-import static io.synap.server.logs.Shipped.path;
-import static io.synap.server.logs.Shipped.records;
+import static io.synap.server.logs.ShipperFixture.at;
+import static io.synap.server.logs.ShipperFixture.bodies;
+import static io.synap.server.logs.ShipperFixture.gzip;
+import static io.synap.server.logs.ShipperFixture.path;
+import static io.synap.server.logs.ShipperFixture.records;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,7 +19,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.compression.Snappy;
 import io.synap.server.Eventually;
-import io.synap.server.logs.LogServer.Answer;
+import io.synap.server.logs.LogServerFixture.Answer;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.List;
@@ -30,8 +30,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LokiPushTest {
     private static final String PUSH = "/loki/api/v1/push";
 
-    private final LogServer server = LogServer.shared();
-    private final String project = LogServer.newId();
+    private final LogServerFixture server = LogServerFixture.shared();
+    private final String project = LogServerFixture.newId();
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

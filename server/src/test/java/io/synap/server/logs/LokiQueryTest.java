@@ -1,8 +1,8 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.LokiProject.SECOND;
-import static io.synap.server.logs.LokiProject.form;
-import static io.synap.server.logs.LokiProject.json;
+import static io.synap.server.logs.LokiFixture.SECOND;
+import static io.synap.server.logs.LokiFixture.form;
+import static io.synap.server.logs.LokiFixture.json;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -26,7 +26,7 @@ class LokiQueryTest {
     private static final String PAID_8 = "level=info msg=\"order 8 paid\" took=25ms";
     private static final String FAILED = "level=error msg=\"payment failed\" took=2s";
     private static final String CLOSED = "{\"level\":\"warn\",\"msg\":\"<b>closed</b>\",\"http\":{\"status\":503}}";
-    private static final LokiProject SHOP = new LokiProject();
+    private static final LokiFixture SHOP = new LokiFixture();
     private static final long START = SHOP.start / SECOND;
 
     @BeforeAll
@@ -41,11 +41,11 @@ class LokiQueryTest {
         SHOP.await(4);
     }
 
-    private static List<String> lines(LokiProject project, String... parameters) {
-        return LokiProject.lines(project.get("query_range", parameters).at("/data/result"));
+    private static List<String> lines(LokiFixture project, String... parameters) {
+        return LokiFixture.lines(project.get("query_range", parameters).at("/data/result"));
     }
 
-    private static JsonNode categorized(LokiProject project, String query) {
+    private static JsonNode categorized(LokiFixture project, String query) {
         return project.server
                 .get(project.path("query_range", "query", query), CATEGORIZED)
                 .ok()
@@ -63,7 +63,7 @@ class LokiQueryTest {
 
     @Test
     void aLineComesBackAsItWasPushed() {
-        LokiProject project = new LokiProject();
+        LokiFixture project = new LokiFixture();
         String line = "2001-02-03T04:05:06Z INFO paid é😀 \u0001 <script>";
         Map<String, String> metadata = Map.of("trace_id", "0af7", "user.name", "ann", "app", "other", "level", "INFO");
         project.push(
@@ -85,7 +85,7 @@ class LokiQueryTest {
 
     @Test
     void aStackTraceIsOneEntryWithTheTimeOfItsFirstLine() {
-        LokiProject project = new LokiProject();
+        LokiFixture project = new LokiFixture();
         project.push(
                 Map.of("app", "till"),
                 List.of(
@@ -101,7 +101,7 @@ class LokiQueryTest {
 
     @Test
     void otherProtocolsGetLabelsToo() {
-        LokiProject project = new LokiProject();
+        LokiFixture project = new LokiFixture();
         String otlp =
                 "{'resourceLogs':[{'resource':{'attributes':[{'key':'service.name','value':{'stringValue':'cart'}},"
                     + "{'key':'process.pid','value':{'intValue':7}}]},'scopeLogs':[{'logRecords':[{'body':{'stringValue':'up'}}]}]}]}";
@@ -294,7 +294,7 @@ class LokiQueryTest {
 
     @Test
     void aPatternAllowsForBlanksAtTheEndOfItsLines() {
-        LokiProject project = new LokiProject();
+        LokiFixture project = new LokiFixture();
         project.push(Map.of("app", "till"), List.of(project.entry(0, "the bank is closed ")));
         project.await(1);
 
@@ -306,7 +306,7 @@ class LokiQueryTest {
 
     @Test
     void levelsInTheMetadataAreCountedAsTheyWereSent() {
-        LokiProject project = new LokiProject();
+        LokiFixture project = new LokiFixture();
         project.push(Map.of("app", "till"), List.of(project.entry(0, "slow", Map.of("level", "WARNING"))));
         project.await(1);
 
@@ -318,7 +318,7 @@ class LokiQueryTest {
 
     @Test
     void aQueryWithoutTimeSaysThatItIsPartial() {
-        try (LogServer hurried = LogServer.start("logs.search_timeout_millis=1")) {
+        try (LogServerFixture hurried = LogServerFixture.start("logs.search_timeout_millis=1")) {
             String base = "/api/v1/projects/" + hurried.newProject();
             hurried.post(base + "/logs", "order paid\n".repeat(5000)).ok();
             String path = base + "/loki/api/v1/query?"
@@ -348,7 +348,7 @@ class LokiQueryTest {
 
     @Test
     void tooManySeriesAreRefused() {
-        LokiProject project = new LokiProject();
+        LokiFixture project = new LokiFixture();
         project.push(
                 Map.of("app", "till"),
                 IntStream.range(0, 600)
@@ -356,7 +356,7 @@ class LokiQueryTest {
                         .toList());
         project.await(600);
 
-        LogServer.Answer answer =
+        LogServerFixture.Answer answer =
                 project.server.get(project.path("query", "query", "count_over_time(" + TILL + " | logfmt [1h])"));
 
         assertThat(answer.toString()).startsWith("400").contains("series");
@@ -380,7 +380,7 @@ class LokiQueryTest {
         labels ; query=%zz ; percent sign
         """)
     void anErrorIsATextThatGrafanaShows(String route, String form, String reason) {
-        LogServer.Answer answer = SHOP.server.post(SHOP.path(route), form);
+        LogServerFixture.Answer answer = SHOP.server.post(SHOP.path(route), form);
 
         assertThat(answer.toString()).startsWith("400").contains(reason);
         assertThat(answer.header("Content-Type")).startsWith("text/plain");

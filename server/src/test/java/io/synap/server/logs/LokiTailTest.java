@@ -1,12 +1,12 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.LokiProject.SECOND;
-import static io.synap.server.logs.LokiProject.json;
+import static io.synap.server.logs.LokiFixture.SECOND;
+import static io.synap.server.logs.LokiFixture.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.room.Trim;
 import java.net.URI;
@@ -31,7 +31,7 @@ class LokiTailTest {
     private static final Map<String, String> TILL = Map.of("app", "till");
 
     private final HttpClient http = HttpClient.newHttpClient();
-    private final LokiProject project = new LokiProject();
+    private final LokiFixture project = new LokiFixture();
 
     private final class Client implements WebSocket.Listener {
         final BlockingQueue<JsonNode> messages = new LinkedBlockingQueue<>(1000);
@@ -57,7 +57,7 @@ class LokiTailTest {
         public @Nullable CompletionStage<?> onText(WebSocket socket, CharSequence part, boolean last) {
             text.append(part);
             if (last) {
-                messages.add(Json.read(text.toString().getBytes(UTF_8), JsonNode.class));
+                messages.add(SnakeCaseJson.read(text.toString().getBytes(UTF_8), JsonNode.class));
                 text.setLength(0);
             }
             if (reads || !last) {
@@ -75,7 +75,7 @@ class LokiTailTest {
         List<String> linesUntil(String last) throws InterruptedException {
             List<String> lines = new ArrayList<>();
             while (!lines.contains(last)) {
-                lines.addAll(LokiProject.lines(messages.take().get("streams")));
+                lines.addAll(LokiFixture.lines(messages.take().get("streams")));
             }
             return lines;
         }
@@ -122,7 +122,7 @@ class LokiTailTest {
 
         Client client = new Client()
                 .open(
-                        "/loki/api/v1/tail?" + LokiProject.form("query", "{app=\"till\"}", "start", project.at(1)),
+                        "/loki/api/v1/tail?" + LokiFixture.form("query", "{app=\"till\"}", "start", project.at(1)),
                         "X-Scope-OrgID",
                         project.id,
                         "X-Loki-Response-Encoding-Flags",

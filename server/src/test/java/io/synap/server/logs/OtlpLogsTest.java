@@ -1,8 +1,8 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.Shipped.at;
-import static io.synap.server.logs.Shipped.path;
-import static io.synap.server.logs.Shipped.records;
+import static io.synap.server.logs.ShipperFixture.at;
+import static io.synap.server.logs.ShipperFixture.path;
+import static io.synap.server.logs.ShipperFixture.records;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -21,7 +21,7 @@ import io.opentelemetry.exporter.otlp.http.logs.OtlpHttpLogRecordExporter;
 import io.opentelemetry.sdk.logs.SdkLoggerProvider;
 import io.opentelemetry.sdk.logs.export.BatchLogRecordProcessor;
 import io.opentelemetry.sdk.resources.Resource;
-import io.synap.server.logs.LogServer.Answer;
+import io.synap.server.logs.LogServerFixture.Answer;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -34,8 +34,8 @@ class OtlpLogsTest {
     private static final String SPAN = "eee19b7ec3c1b174";
     private static final String PROTOBUF = "application/x-protobuf";
 
-    private final LogServer server = LogServer.shared();
-    private final String project = LogServer.newId();
+    private final LogServerFixture server = LogServerFixture.shared();
+    private final String project = LogServerFixture.newId();
     private final String logs = path(project) + "/v1/logs";
 
     @Test

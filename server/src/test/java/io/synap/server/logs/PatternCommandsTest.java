@@ -3,15 +3,15 @@ package io.synap.server.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.ingest.Intake;
-import io.synap.analysis.parse.Received;
+import io.synap.analysis.ingest.LogIngester;
+import io.synap.analysis.parse.RawLogLine;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class PatternCommandsTest {
-    private final LogServer server = LogServer.shared();
+    private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();
     private final String patterns = "/api/v1/projects/" + project + "/patterns";
 
@@ -22,11 +22,11 @@ class PatternCommandsTest {
     }
 
     private void add(String level, String... messages) {
-        Intake intake = new Intake(server.store(), project, "app", "http");
+        LogIngester ingester = new LogIngester(server.store(), project, "app", "http");
         for (String each : messages) {
-            intake.add(Received.of("{\"level\":\"" + level + "\",\"message\":\"" + each + "\"}"));
+            ingester.add(RawLogLine.of("{\"level\":\"" + level + "\",\"message\":\"" + each + "\"}"));
         }
-        await(intake.commit("", true));
+        await(ingester.commit("", true));
     }
 
     private void await(long offset) {
@@ -36,7 +36,7 @@ class PatternCommandsTest {
 
     /** The answer is 202 on a slow machine, so this waits for the worker. */
     private void edit(String method, String path, String body) {
-        LogServer.Answer answer = server.send(method, patterns + path, body, "Content-Type", "application/json");
+        LogServerFixture.Answer answer = server.send(method, patterns + path, body, "Content-Type", "application/json");
         assertThat(answer.ok().path("applied").asBoolean()).isEqualTo(answer.status() == 200);
         var rooms = server.store().rooms(project);
         await(rooms.backlog().nextOffset() - 1);

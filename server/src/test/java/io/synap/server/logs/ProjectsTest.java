@@ -3,8 +3,8 @@ package io.synap.server.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.parse.Received;
-import io.synap.analysis.store.Batch;
+import io.synap.analysis.parse.RawLogLine;
+import io.synap.analysis.store.RawLineBatch;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 class ProjectsTest {
     private static final String PROJECTS = "/api/v1/projects";
 
-    private final LogServer server = LogServer.shared();
-    private final String id = LogServer.newId();
+    private final LogServerFixture server = LogServerFixture.shared();
+    private final String id = LogServerFixture.newId();
     private final String project = PROJECTS + "/" + id;
     private final ProjectRooms rooms = new ProjectRooms(server.client(), id);
 
@@ -38,7 +38,7 @@ class ProjectsTest {
 
     @Test
     void idIsDerivedFromTheName() {
-        LogServer.Answer created = server.post(PROJECTS, "{\"name\":\" Café (" + id + ")!\"}");
+        LogServerFixture.Answer created = server.post(PROJECTS, "{\"name\":\" Café (" + id + ")!\"}");
 
         assertThat(created.status()).isEqualTo(201);
         assertThat(created.json().get("id").asText()).isEqualTo("cafe-" + id);
@@ -114,7 +114,7 @@ class ProjectsTest {
         rooms.rooms()
                 .publish(
                         rooms.input(),
-                        new Batch("late", ZoneOffset.UTC, "", true, false, Map.of(), List.of(Received.of("earlier")))
+                        new RawLineBatch("late", ZoneOffset.UTC, "", true, false, Map.of(), List.of(RawLogLine.of("earlier")))
                                 .toEvent());
 
         createWithLines("later");

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.replay.Snapshots;
+import io.synap.analysis.replay.RequestSnapshotStore;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.codec.Codec;
 import io.synap.client.room.From;
 import io.synap.server.Eventually;
-import io.synap.server.cli.TypedCommands;
+import io.synap.server.cli.CommandLineDriver;
 import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,12 +38,12 @@ class ReplayTest {
          'response_headers':{'Content-Type':'application/json'},'response_body':'{\\'ok\\':true,\\'at\\':1}'}}\
         """;
 
-    private static ReplayLab lab;
+    private static RequestReplayFixture lab;
     private String project = "";
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        lab = new ReplayLab(
+        lab = new RequestReplayFixture(
                 folder, "replay.blocked_paths=[/admin]", "replay.snapshots_per_second=1", "replay.body_bytes_max=1kb");
     }
 
@@ -56,7 +56,7 @@ class ReplayTest {
     void createAProject() {
         project = lab.newProject();
         lab.calls.clear();
-        lab.script = (_, exchange) -> ReplayLab.answer(exchange, 200, "{}");
+        lab.script = (_, exchange) -> RequestReplayFixture.answer(exchange, 200, "{}");
     }
 
     private static String record(String method, String path, int status, int millis, String capture) {
@@ -81,7 +81,7 @@ class ReplayTest {
         return lab.get("/replay?project=" + project + query).get("data").findValuesAsText(field);
     }
 
-    private static LogServer.Answer replay(String id, String changes) {
+    private static LogServerFixture.Answer replay(String id, String changes) {
         return lab.send("POST", "/replay/" + id + "/replay", "{" + changes + "}");
     }
 
@@ -116,7 +116,7 @@ class ReplayTest {
                 .contains("'user':'ann'", "'version':'1.2'", "'stage':'prod'", "'country':'DE'", "'request_id':'r1'")
                 .contains("'duration_ms':12.5", "'accept':'*/*'", "'/body/password'", "'/query/token'");
         assertThat(stored("{logs}:snapshots:" + project)).contains("/login").doesNotContain("Zq81");
-        Snapshots snapshots = TestServer.logs(lab.server.server()).analysis().snapshots();
+        RequestSnapshotStore snapshots = TestServer.logs(lab.server.server()).analysis().snapshots();
         assertThat(snapshots.find(project, "c1", Set.of(), 9))
                 .isEqualTo(snapshots.find(project, "", Set.of("r1"), 9))
                 .extracting(found -> found.get("id").asText())
@@ -199,7 +199,7 @@ class ReplayTest {
     @Test
     void aReplaySendsTheChangedRequestAndComparesItsResponse() {
         String id = store(LOGIN);
-        lab.script = (call, exchange) -> ReplayLab.answer(
+        lab.script = (call, exchange) -> RequestReplayFixture.answer(
                 exchange,
                 200,
                 "{\"ok\":\"yes\",\"at\":2,\"seen\":\"%s Yk55pLm2\"}"
@@ -220,7 +220,7 @@ class ReplayTest {
                 "connection", "close",
                 "x-synap-replay", id);
         assertThat(lab.calls)
-                .containsExactly(new ReplayLab.Call(
+                .containsExactly(new RequestReplayFixture.Call(
                         "POST", "/v2/login?a=1&token=Yk55%20%263&a=2&b=%20&c=4", headers, "password=Yk55pLm2&é"));
         assertThat(result.toString().replace('"', '\''))
                 .doesNotContain("Yk55")
@@ -285,7 +285,7 @@ class ReplayTest {
             assertThat(replay(id, "'redacted':'send'").code()).isEqualTo("REPLAY_REFUSED");
             replay(id, "'body':'b'").ok();
         }
-        assertThat(lab.calls).extracting(ReplayLab.Call::body).containsExactly("b", "b", "b", "b");
+        assertThat(lab.calls).extracting(RequestReplayFixture.Call::body).containsExactly("b", "b", "b", "b");
     }
 
     @Test
@@ -359,7 +359,7 @@ class ReplayTest {
     @Test
     void theCommandLineListsAndSends() {
         String id = store(LOGIN);
-        TypedCommands typed = new TypedCommands(lab.server.port());
+        CommandLineDriver typed = new CommandLineDriver(lab.server.port());
         String key = " --key-file " + lab.keyFile;
 
         assertThat(typed.printed("replay list " + project + " --filter status__lt=300" + key, ""))

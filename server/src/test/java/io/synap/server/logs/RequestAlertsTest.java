@@ -1,10 +1,10 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.Traffic.SERVER;
+import static io.synap.server.logs.ApiTrafficFixture.SERVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.store.Catalogue;
+import io.synap.analysis.store.MetadataStore;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Timeout;
 /** Alert rules on the windows of requests. */
 @Timeout(120)
 class RequestAlertsTest {
-    private final Traffic traffic = new Traffic();
-    private final AlertProject project = traffic.project;
+    private final ApiTrafficFixture traffic = new ApiTrafficFixture();
+    private final AlertFixture project = traffic.project;
 
     @AfterEach
     void delete() {
@@ -48,15 +48,15 @@ class RequestAlertsTest {
         project.rule("'type':'requests','metric':'error_rate','threshold':0.1,'window_ms':60000,"
                 + "'group_by':['endpoint'],'cooldown_ms':0");
         project.pass(10);
-        AlertProject.analysis().alerts().stop();
+        AlertFixture.analysis().alerts().stop();
         traffic.send(1, "/before", 500, 1);
         traffic.send(1, "/good", 200, 1);
         project.pause(Duration.ofHours(5));
         assertThat(project.get("").at("/data/0/summary").asText())
-                .endsWith("(gt 0.1), until " + Instant.ofEpochMilli(traffic.start + Traffic.MINUTE));
+                .endsWith("(gt 0.1), until " + Instant.ofEpochMilli(traffic.start + ApiTrafficFixture.MINUTE));
 
         project.pass(20);
-        traffic.send(Traffic.request(Traffic.now() - 5 * Traffic.MINUTE, "/kept", 500, 1));
+        traffic.send(ApiTrafficFixture.request(ApiTrafficFixture.now() - 5 * ApiTrafficFixture.MINUTE, "/kept", 500, 1));
         project.pass(120);
         assertThat(project.told())
                 .containsExactly("firing /before", "resolved /before", "firing /kept", "resolved /kept");
@@ -105,9 +105,9 @@ class RequestAlertsTest {
 
     @Test
     void minutesThatAreNoLongerKeptAreNoLackOfRequests() {
-        traffic.at(40 * Traffic.MINUTE);
+        traffic.at(40 * ApiTrafficFixture.MINUTE);
         traffic.send(1, "/a", 200, 1);
-        traffic.at(3 * Traffic.DAY + 30 * Traffic.MINUTE);
+        traffic.at(3 * ApiTrafficFixture.DAY + 30 * ApiTrafficFixture.MINUTE);
         assertThat(traffic.process().removedWindows()).isOne();
 
         String rule = "{'type':'requests','metric':'count','operator':'lt','window_ms':259200000,'threshold':";
@@ -135,8 +135,8 @@ class RequestAlertsTest {
     @Test
     void aRuleThatWasStoredWithoutAMetricGoesOnCounting() {
         project.rule("'type':'rate','threshold':1");
-        Catalogue.Kind<ObjectNode> kind = new Catalogue.Kind<>("rule", ObjectNode.class);
-        Catalogue raw = new Catalogue(SERVER.client());
+        MetadataStore.Kind<ObjectNode> kind = new MetadataStore.Kind<>("rule", ObjectNode.class);
+        MetadataStore raw = new MetadataStore(SERVER.client());
         var _ = raw.replace(kind, project.id, "r", rule -> {
             rule.withObjectProperty("trigger").remove(List.of("metric", "min_count"));
             return rule;

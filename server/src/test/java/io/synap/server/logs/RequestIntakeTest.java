@@ -13,8 +13,8 @@ import io.opentelemetry.exporter.otlp.http.trace.OtlpHttpSpanExporter;
 import io.opentelemetry.sdk.resources.Resource;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
-import io.synap.analysis.request.RequestRoom;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.request.RequestRecordStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -33,8 +33,8 @@ class RequestIntakeTest {
             "{\"method\":\"get\",\"path\":\"/users/7?key=secret\",\"status\":200,\"duration_ms\":1.5}";
     private static final String[] AS_JSON = {"Content-Type", "application/json"};
 
-    private final LogServer server = LogServer.shared();
-    private final String project = LogServer.newId();
+    private final LogServerFixture server = LogServerFixture.shared();
+    private final String project = LogServerFixture.newId();
     private final String own = "/api/v1/projects/" + project;
 
     private JsonNode push(String body) {
@@ -47,7 +47,7 @@ class RequestIntakeTest {
     }
 
     private static JsonNode json(String text) {
-        return Json.read(text.getBytes(UTF_8), JsonNode.class);
+        return SnakeCaseJson.read(text.getBytes(UTF_8), JsonNode.class);
     }
 
     private static String with(String member) {
@@ -176,7 +176,7 @@ class RequestIntakeTest {
         server.delete(own).ok();
         assertThat(server.post(own + "/requests", GOOD).code()).isEqualTo("PROJECT_NOT_FOUND");
         server.delete(own + "?hard=true").ok();
-        assertThat(RequestRoom.projects(server.client())).doesNotContain(project);
+        assertThat(RequestRecordStore.projects(server.client())).doesNotContain(project);
     }
 
     @Test

@@ -3,10 +3,10 @@ package io.synap.server.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.job.Jobs;
-import io.synap.analysis.notification.Outside;
-import io.synap.analysis.store.LogCounters;
-import io.synap.analysis.store.LogStore;
+import io.synap.analysis.job.JobService;
+import io.synap.analysis.notification.OutboundTransport;
+import io.synap.analysis.store.LogAnalysisCounters;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.client.queue.PurgeScope;
 import io.synap.server.Eventually;
 import io.synap.server.account.SteppedClock;
@@ -31,14 +31,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Schedules and the default jobs, on a server whose clock only the tests move. */
 class SchedulesTest {
     private static final SteppedClock CLOCK = new SteppedClock();
-    private static final LogServer SERVER = LogServer.start(CLOCK, "jobs.waiting_max=70");
+    private static final LogServerFixture SERVER = LogServerFixture.start(CLOCK, "jobs.waiting_max=70");
 
-    private static final Outside NOWHERE = (Outside)
-            Proxy.newProxyInstance(Outside.class.getClassLoader(), new Class<?>[] {Outside.class}, (_, method, _) -> {
+    private static final OutboundTransport NOWHERE = (OutboundTransport)
+            Proxy.newProxyInstance(OutboundTransport.class.getClassLoader(), new Class<?>[] {OutboundTransport.class}, (_, method, _) -> {
                 throw new AssertionError(method);
             });
 
-    private final JobQueue jobs = new JobQueue(SERVER, "'handler':'worker'");
+    private final JobQueueFixture jobs = new JobQueueFixture(SERVER, "'handler':'worker'");
     private final String schedule = "/schedules/" + jobs.type;
     private final Instant start = CLOCK.instant();
 
@@ -52,7 +52,7 @@ class SchedulesTest {
         SERVER.close();
     }
 
-    private static Jobs service() {
+    private static JobService service() {
         return TestServer.logs(SERVER.server()).analysis().jobs();
     }
 
@@ -106,7 +106,7 @@ class SchedulesTest {
     }
 
     @Test
-    void aDeposedLeaderCannotPublishWhatItHasReadBefore() {
+    void aFormerLeaderCannotPublishWhatItHasReadBefore() {
         create("'cron':'* * * * * *'");
         service().stop();
         CLOCK.advance(Duration.ofSeconds(1));
@@ -123,18 +123,18 @@ class SchedulesTest {
             }
             return CLOCK.instant();
         };
-        LogStore store = SERVER.store();
-        Jobs deposed = new Jobs(
-                new LogStore(
+        LogProjectStore store = SERVER.store();
+        JobService deposed = new JobService(
+                new LogProjectStore(
                         store.client(),
                         store.catalogue(),
                         store.settings(),
                         store.capacity(),
-                        new LogCounters(),
+                        new LogAnalysisCounters(),
                         holding.withZone(ZoneOffset.UTC)),
                 NOWHERE,
                 (_, _, _, _, _) -> {},
-                new Jobs.Parts(Map::of, (_, _) -> false));
+                new JobService.Parts(Map::of, (_, _) -> false));
         deposed.start();
         try {
             Eventually.until(() -> phase.get() == 1);
@@ -245,9 +245,9 @@ class SchedulesTest {
     @Tag("ci")
     void theHealthCheckFailsWithTheReasonAndStoresNothingBeforeItIsUsed() {
         SteppedClock clock = new SteppedClock();
-        try (LogServer idle = LogServer.start(clock, "jobs.defaults_paused=false")) {
+        try (LogServerFixture idle = LogServerFixture.start(clock, "jobs.defaults_paused=false")) {
             assertThat(idle.get("/api/v1/jobs/schedules").ok().path("data")).hasSize(3);
-            assertThat(idle.client().rooms().blocking().list(Jobs.ROOM)).isEmpty();
+            assertThat(idle.client().rooms().blocking().list(JobService.ROOM)).isEmpty();
             assertThat(idle.client().queues().blocking().list().toString()).doesNotContain("jobs");
 
             idle.post(

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.index.LogIndex;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.room.Trim;
 import java.time.Duration;
@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 class SearchTest {
     private static final Instant START = Instant.parse("2026-03-01T10:00:00Z");
 
-    private final LogServer server = LogServer.shared();
-    private final Searches project = Searches.ofNewProject(server);
+    private final LogServerFixture server = LogServerFixture.shared();
+    private final SearchFixture project = SearchFixture.ofNewProject(server);
 
     private static String line(int second, String rest) {
         return START.plusSeconds(second) + " " + rest;
@@ -138,7 +138,7 @@ class SearchTest {
                         "/search/values?field=body", "no field to group by",
                         "/search/histogram?from=0&to=2000&step_ms=1", "at most 1000 steps")
                 .forEach((path, message) -> {
-                    LogServer.Answer answer = server.get(project.path(path));
+                    LogServerFixture.Answer answer = server.get(project.path(path));
                     assertThat(answer.status()).as(path).isEqualTo(400);
                     assertThat(answer.text()).contains(message);
                 });
@@ -195,7 +195,7 @@ class SearchTest {
     }
 
     @Test
-    void patternsAreFoundByMeaningAndAfterAMerge() {
+    void patternsAreFoundBySemanticSearchAndAfterAMerge() {
         project.upload("no answer after 300 ms", "order 17 paid in full today", "the response was cached");
         project.await(3);
         assertThat(project.bodies("/search", "mode=meaning", "q=paid orders", "patterns=1"))
@@ -206,7 +206,7 @@ class SearchTest {
         List<String> ids = project.ask("/search", "q=answer OR order").ok().findValuesAsText("pattern_id");
         server.post(
                         project.path("/patterns/merge"),
-                        Json.MAPPER.valueToTree(Map.of("ids", ids)).toString())
+                        SnakeCaseJson.MAPPER.valueToTree(Map.of("ids", ids)).toString())
                 .ok();
         assertThat(project.find("pattern_id:" + ids.getFirst())).hasSize(2);
         assertThat(project.ask("/search/values", "field=pattern_id")
@@ -248,7 +248,7 @@ class SearchTest {
         project.upload("one");
         project.await(1);
         LogIndex.Result<Long> result =
-                server.index().count(project.project(), Json.MAPPER.createObjectNode(), Duration.ofNanos(-1));
+                server.index().count(project.project(), SnakeCaseJson.MAPPER.createObjectNode(), Duration.ofNanos(-1));
         assertThat(result.partial()).isTrue();
         assertThat(result.value()).isZero();
     }

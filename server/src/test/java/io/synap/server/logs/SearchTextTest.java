@@ -2,7 +2,7 @@ package io.synap.server.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -31,14 +31,14 @@ class SearchTextTest {
             "GET http://example.org/a?b=c from fe80::1 at 12:30:01",
             "{\"level\":\"warn\",\"msg\":\"slow\",\"status\":200,\"path\":\"/" + "x".repeat(300) + "\"}");
 
-    private static final Searches PROJECT = Searches.ofNewProject(LogServer.shared());
+    private static final SearchFixture PROJECT = SearchFixture.ofNewProject(LogServerFixture.shared());
 
     @BeforeAll
     static void fill() {
         LINES.forEach(line -> PROJECT.server()
                 .post(
                         PROJECT.path("/logs?source=s" + LINES.indexOf(line)),
-                        Json.MAPPER.createArrayNode().add(line).toString())
+                        SnakeCaseJson.MAPPER.createArrayNode().add(line).toString())
                 .ok());
         PROJECT.await(LINES.size());
     }
@@ -121,7 +121,7 @@ class SearchTextTest {
         level:(a b)   | position 7: a field takes one value
         """)
     void anErrorNamesItsPosition(String text, String message) {
-        LogServer.Answer answer = PROJECT.ask("/search", "q=" + text);
+        LogServerFixture.Answer answer = PROJECT.ask("/search", "q=" + text);
         assertThat(answer.status()).isEqualTo(400);
         assertThat(answer.text()).contains(message);
     }

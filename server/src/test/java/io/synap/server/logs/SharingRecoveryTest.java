@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
-import io.synap.server.logs.Shares.Link;
+import io.synap.server.logs.ShareLinkFixture.Link;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,17 +23,17 @@ class SharingRecoveryTest {
     @Test
     void viewsOutlastARestartAndSharingCanBeSwitchedOff() {
         String data = "persistence.dir=" + folder;
-        Shares shares;
+        ShareLinkFixture shares;
         Link link;
-        try (LogServer server =
-                LogServer.start("persistence.enabled=true", data, "http.public_url=https://logs.test/")) {
-            shares = Shares.of(Analyses.of(server));
+        try (LogServerFixture server =
+                LogServerFixture.start("persistence.enabled=true", data, "http.public_url=https://logs.test/")) {
+            shares = ShareLinkFixture.of(AnalysisFixture.of(server));
             assertThat(shares.post("").ok().path("url").asText()).startsWith("https://logs.test/shared/");
             link = shares.create(",'max_views':1");
             assertThat(server.post(link.path(), "").status()).isEqualTo(200);
         }
-        try (LogServer server = LogServer.start("persistence.enabled=true", data, "logs.sharing=false")) {
-            Shares again = new Shares(new Analyses(server, shares.analyses().project()), shares.analysis());
+        try (LogServerFixture server = LogServerFixture.start("persistence.enabled=true", data, "logs.sharing=false")) {
+            ShareLinkFixture again = new ShareLinkFixture(new AnalysisFixture(server, shares.analyses().project()), shares.analysis());
             assertThat(again.listed(link).path("status").asText()).isEqualTo("used_up");
             assertThat(server.get(link.path()).code()).isEqualTo("SHARING_OFF");
             assertThat(again.post("").code()).isEqualTo("SHARING_OFF");
@@ -44,34 +44,34 @@ class SharingRecoveryTest {
     @Test
     @Tag("nightly")
     void allMembersAndLeadersShareOneLimit() throws IOException {
-        List<LogServer> members = LogServer.cluster(folder, 3);
+        List<LogServerFixture> members = LogServerFixture.cluster(folder, 3);
         try {
-            LogServer any = members.getFirst();
+            LogServerFixture any = members.getFirst();
             Eventually.untilAskingRarely(() -> any.get("/api/v1/projects").status() == 200);
             any.post("/api/v1/projects", "{\"id\":\"shop\"}").ok();
-            Shares shares = Shares.of(new Analyses(any, "shop"));
+            ShareLinkFixture shares = ShareLinkFixture.of(new AnalysisFixture(any, "shop"));
             Link link = shares.create(",'max_views':5,'password':'open sesame'");
-            for (LogServer member : members) {
+            for (LogServerFixture member : members) {
                 assertThat(member.post(link.path() + "?stale=true", "password=open+sesame")
                                 .text())
-                        .contains(Shares.SHOWN);
+                        .contains(ShareLinkFixture.SHOWN);
                 assertThat(member.get(link.path() + "?stale=true").code()).isEqualTo("SHARE_PASSWORD");
             }
 
             JsonNode leader = any.get("/api/v1/cluster").ok().path("leader");
             any.post("/api/v1/cluster/drain", "{\"node\":" + leader + "}").ok();
-            for (LogServer member : members) {
+            for (LogServerFixture member : members) {
                 Eventually.untilAskingRarely(
                         () -> member.get(link.path(), "accept", "text/html").status() == 200);
             }
 
             assertThat(any.get("/api/v1/cluster").ok().path("leader")).isNotEqualTo(leader);
-            assertThat(Shares.together(9, i -> members.get(i % 3).post(link.path(), "password=open+sesame")))
+            assertThat(ShareLinkFixture.together(9, i -> members.get(i % 3).post(link.path(), "password=open+sesame")))
                     .containsOnly(200, 410)
                     .filteredOn(status -> status == 200)
                     .hasSize(2);
         } finally {
-            members.forEach(LogServer::close);
+            members.forEach(LogServerFixture::close);
         }
     }
 }

@@ -1,17 +1,17 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.Shares.PERSONAL;
-import static io.synap.server.logs.Shares.SHOWN;
+import static io.synap.server.logs.ShareLinkFixture.PERSONAL;
+import static io.synap.server.logs.ShareLinkFixture.SHOWN;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.store.Catalogue;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.client.room.From;
 import io.synap.server.Eventually;
 import io.synap.server.account.SteppedClock;
-import io.synap.server.logs.LogServer.Answer;
-import io.synap.server.logs.Shares.Link;
+import io.synap.server.logs.LogServerFixture.Answer;
+import io.synap.server.logs.ShareLinkFixture.Link;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -34,9 +34,9 @@ class SharingTest {
     private static final String UNKNOWN = "/shared/" + "0".repeat(48);
 
     private static final SteppedClock clock = new SteppedClock();
-    private static final LogServer server = LogServer.start(
+    private static final LogServerFixture server = LogServerFixture.start(
             clock, "auth.enabled=false", "http.trusted_proxies=[127.0.0.1]", "http.server_names=[logs.test]");
-    private static final Shares shares = Shares.of(Analyses.of(server));
+    private static final ShareLinkFixture shares = ShareLinkFixture.of(AnalysisFixture.of(server));
 
     @AfterAll
     static void stop() {
@@ -118,7 +118,7 @@ class SharingTest {
     void parallelRequestsGetExactlyTheViewsOfTheLimit() {
         Link link = shares.create(",'max_views':3");
 
-        List<Integer> statuses = Shares.together(16, _ -> server.post(link.path(), ""));
+        List<Integer> statuses = ShareLinkFixture.together(16, _ -> server.post(link.path(), ""));
 
         assertThat(statuses)
                 .containsOnly(200, 410)
@@ -154,9 +154,9 @@ class SharingTest {
     @Test
     void aChangeOfAnEarlierLeaderIsRefused() {
         record Count(int value) {}
-        Catalogue.Kind<Count> kind = new Catalogue.Kind<>("count", Count.class);
-        Catalogue earlier = new Catalogue(server.client(), "counts");
-        Catalogue later = new Catalogue(server.client(), "counts");
+        MetadataStore.Kind<Count> kind = new MetadataStore.Kind<>("count", Count.class);
+        MetadataStore earlier = new MetadataStore(server.client(), "counts");
+        MetadataStore later = new MetadataStore(server.client(), "counts");
         earlier.put(kind, "", "a", new Count(0));
 
         assertThatThrownBy(() -> earlier.replace(kind, "", "a", _ -> {
@@ -207,7 +207,7 @@ class SharingTest {
 
     @Test
     void aLinkEndsWithItsAnalysisAndIsRemovedWithItsProject() {
-        Shares own = Shares.of(Analyses.of(server));
+        ShareLinkFixture own = ShareLinkFixture.of(AnalysisFixture.of(server));
         Link link = own.create("");
 
         assertThat(shares.revoke(link).status()).as("through another project").isEqualTo(404);
@@ -262,7 +262,7 @@ class SharingTest {
         Link other = shares.create("");
         server.get(known.path(), FOR, "2001:db8::1");
 
-        List<Integer> statuses = Shares.together(30, i -> server.get("/shared/" + i, FOR, "2001:db8::" + (i + 2)));
+        List<Integer> statuses = ShareLinkFixture.together(30, i -> server.get("/shared/" + i, FOR, "2001:db8::" + (i + 2)));
 
         assertThat(statuses)
                 .containsOnly(404, 429)
@@ -281,7 +281,7 @@ class SharingTest {
     void guessingAPasswordStopsOnlyTheGuesser() {
         Link link = shares.create(",'password':'open sesame'");
 
-        List<Integer> statuses = Shares.together(14, i -> server.post(link.path(), "password=" + i, FOR, "192.0.2.7"));
+        List<Integer> statuses = ShareLinkFixture.together(14, i -> server.post(link.path(), "password=" + i, FOR, "192.0.2.7"));
 
         assertThat(statuses)
                 .containsOnly(401, 429)
@@ -312,7 +312,7 @@ class SharingTest {
     @Test
     @Tag("ci")
     void atTheLimitOfAProjectOnlyALinkThatHasEndedMakesPlace() {
-        Shares own = Shares.of(Analyses.of(server));
+        ShareLinkFixture own = ShareLinkFixture.of(AnalysisFixture.of(server));
         Link first = own.create("");
         for (int i = 1; i < 1000; i++) {
             own.create("");
@@ -332,7 +332,7 @@ class SharingTest {
             assertThat(shares.post("," + wrong).status()).as(wrong).isEqualTo(400);
         }
         assertThat(shares.post(",'expires_in_ms':7776000001").text()).contains("logs.share_days_max");
-        assertThat(new Shares(Analyses.of(server), shares.analysis()).post("").code())
+        assertThat(new ShareLinkFixture(AnalysisFixture.of(server), shares.analysis()).post("").code())
                 .isEqualTo("ANALYSIS_NOT_FOUND");
     }
 }

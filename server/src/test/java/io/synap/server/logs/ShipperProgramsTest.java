@@ -1,8 +1,8 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.Shipped.at;
-import static io.synap.server.logs.Shipped.path;
-import static io.synap.server.logs.Shipped.records;
+import static io.synap.server.logs.ShipperFixture.at;
+import static io.synap.server.logs.ShipperFixture.path;
+import static io.synap.server.logs.ShipperFixture.records;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -26,8 +26,8 @@ class ShipperProgramsTest {
     private static final String PACKAGES =
             "@elastic/elasticsearch@8.19.2 pino@10.4.0 pino-loki@3.0.0 winston@3.19.0 winston-loki@6.1.7";
 
-    private final LogServer server = LogServer.shared();
-    private final String project = LogServer.newId();
+    private final LogServerFixture server = LogServerFixture.shared();
+    private final String project = LogServerFixture.newId();
 
     @TempDir
     private Path folder;

@@ -1,12 +1,12 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.Shipped.gzip;
-import static io.synap.server.logs.Shipped.path;
+import static io.synap.server.logs.ShipperFixture.gzip;
+import static io.synap.server.logs.ShipperFixture.path;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.codec.Codec;
-import io.synap.server.logs.LogServer.Answer;
+import io.synap.server.logs.LogServerFixture.Answer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,11 +29,11 @@ class ShipperRefusalsTest {
     private static final String ADMIN_KEY = "key-of-the-administrator";
     private static final String[] ADMIN = {"Authorization", "Bearer " + ADMIN_KEY, "Content-Type", "application/json"};
 
-    private static LogServer server;
+    private static LogServerFixture server;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        server = LogServer.start(
+        server = LogServerFixture.start(
                 "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), ADMIN_KEY),
                 "logs.worker_threads=0",
                 "logs.backlog_bytes_max=512kb",
@@ -83,7 +83,7 @@ class ShipperRefusalsTest {
 
     @Test
     void missingProjectIsCreatedOnlyForAClientThatMayConfigureIt() {
-        String id = LogServer.newId();
+        String id = LogServerFixture.newId();
 
         assertThat(server.post(path(id) + PUSH, LINE, "Authorization", "Bearer " + key("\"write\"", id))
                         .toString())
@@ -126,7 +126,7 @@ class ShipperRefusalsTest {
 
     @Test
     void fullMemoryAndRateLimitsGetAnswersAfterWhichShippersRetry() {
-        try (LogServer full = LogServer.start(
+        try (LogServerFixture full = LogServerFixture.start(
                 "memory.max=16mb",
                 "logs.worker_threads=0",
                 "rate_limit.enabled=true",

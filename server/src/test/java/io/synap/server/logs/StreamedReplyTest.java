@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.Reply;
-import io.synap.analysis.command.Request;
+import io.synap.analysis.command.LogCommandReply;
+import io.synap.analysis.command.LogCommandRequest;
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
-import io.synap.server.Ports;
-import io.synap.server.tls.TestAuthority;
+import io.synap.server.TestPorts;
+import io.synap.server.tls.TestCertificateAuthority;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -42,11 +42,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** Answers that a handler writes while they are sent. */
 @Timeout(120)
 class StreamedReplyTest {
-    private static final TraitCommand STREAM = TraitCommand.of("GET", LogCommand.Trait.STREAMS);
+    private static final StubLogCommand STREAM = StubLogCommand.of("GET", LogCommand.Trait.STREAMS);
     private static final String HASTY = "http.idle_timeout_seconds=1";
     private static final byte[] MEGABYTE = new byte[1 << 20];
 
-    private static final LogServer server = LogServer.start();
+    private static final LogServerFixture server = LogServerFixture.start();
     private static final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
@@ -57,7 +57,7 @@ class StreamedReplyTest {
     }
 
     /** Writes until that fails. */
-    private static final class Endless implements Reply.Writer {
+    private static final class Endless implements LogCommandReply.Writer {
         final AtomicLong megabytes = new AtomicLong();
         final CompletableFuture<String> failure = new CompletableFuture<>();
 
@@ -75,11 +75,11 @@ class StreamedReplyTest {
         }
     }
 
-    private static void writes(LogServer at, Reply.Writer writer) {
-        STREAM.answers(at, _ -> new Reply.Stream(0, Map.of("Content-Type", "text/event-stream"), writer));
+    private static void writes(LogServerFixture at, LogCommandReply.Writer writer) {
+        STREAM.answers(at, _ -> new LogCommandReply.Stream(0, Map.of("Content-Type", "text/event-stream"), writer));
     }
 
-    private static Socket send(LogServer to, String version, String more) throws IOException {
+    private static Socket send(LogServerFixture to, String version, String more) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), to.port());
         socket.setSoTimeout(60_000);
         String request = "GET " + STREAM.path() + " HTTP/" + version + "\r\nHost: localhost\r\n\r\n";
@@ -94,7 +94,7 @@ class StreamedReplyTest {
     }
 
     /** The second piece is written only after the client has the first. */
-    private static void piecesArriveAtOnceAndAFailureShows(LogServer at, HttpClient client, String root)
+    private static void piecesArriveAtOnceAndAFailureShows(LogServerFixture at, HttpClient client, String root)
             throws IOException {
         for (boolean fails : List.of(true, false)) {
             Semaphore read = new Semaphore(0);
@@ -104,7 +104,7 @@ class StreamedReplyTest {
                 read.acquireUninterruptibly();
                 out.write('b');
                 if (fails) {
-                    throw Request.invalid("too late");
+                    throw LogCommandRequest.invalid("too late");
                 }
             });
             HttpResponse<InputStream> response = open(client, root);
@@ -121,7 +121,7 @@ class StreamedReplyTest {
     }
 
     /** With HTTP/2, they share a connection. */
-    private static void aFailureSparesAnotherAnswer(LogServer at, HttpClient client, String root) throws IOException {
+    private static void aFailureSparesAnotherAnswer(LogServerFixture at, HttpClient client, String root) throws IOException {
         Semaphore failed = new Semaphore(0);
         writes(at, out -> {
             out.flush();
@@ -137,14 +137,14 @@ class StreamedReplyTest {
         assertThat(other.body()).hasContent("z");
     }
 
-    private static void aDepartureEndsTheWriter(LogServer at, HttpClient client, String root) throws IOException {
+    private static void aDepartureEndsTheWriter(LogServerFixture at, HttpClient client, String root) throws IOException {
         Endless writer = new Endless();
         writes(at, writer);
         open(client, root).body().close();
         assertThat(writer.failure.join()).contains("disconnected");
     }
 
-    private static void withoutChunksOnlyAWholeAnswerEndsNormally(LogServer at, LogServer through) throws IOException {
+    private static void withoutChunksOnlyAWholeAnswerEndsNormally(LogServerFixture at, LogServerFixture through) throws IOException {
         writes(at, out -> out.write(MEGABYTE));
         try (Socket socket = send(through, "1.0", "")) {
             String answer = new String(socket.getInputStream().readAllBytes(), US_ASCII);
@@ -155,7 +155,7 @@ class StreamedReplyTest {
             out.write('a');
             out.flush();
             read.acquireUninterruptibly();
-            throw Request.invalid("too late");
+            throw LogCommandRequest.invalid("too late");
         });
         try (Socket socket = send(through, "1.0", "")) {
             assertThat(socket.getInputStream().read()).isEqualTo('H');
@@ -164,7 +164,7 @@ class StreamedReplyTest {
         }
     }
 
-    private static void aStallEndsWriterAndConnection(LogServer at, LogServer through) throws IOException {
+    private static void aStallEndsWriterAndConnection(LogServerFixture at, LogServerFixture through) throws IOException {
         Endless writer = new Endless();
         writes(at, writer);
         try (Socket socket = send(through, "1.1", "")) {
@@ -218,10 +218,10 @@ class StreamedReplyTest {
 
     @Test
     void overTlsAndHttp2(@TempDir Path folder) throws Exception {
-        TestAuthority authority = new TestAuthority(folder);
+        TestCertificateAuthority authority = new TestCertificateAuthority(folder);
         authority.issue("server", Duration.ofDays(20));
         TlsFiles trusting = new TlsFiles(Optional.of(authority.authority()), Optional.empty());
-        try (LogServer secure = LogServer.start(
+        try (LogServerFixture secure = LogServerFixture.start(
                 "tls.http=true",
                 "tls.certificate=" + authority.file("server.crt"),
                 "tls.key=" + authority.file("server.key"))) {
@@ -257,10 +257,10 @@ class StreamedReplyTest {
     void aFailureBeforeTheFirstPieceIsAnErrorAndHeadWritesNothing() {
         writes(server, out -> {
             out.write('a');
-            throw Request.invalid("no such column");
+            throw LogCommandRequest.invalid("no such column");
         });
         assertThat(server.get(STREAM.path()).toString()).startsWith("400 {").contains("no such column");
-        LogServer.Answer head = server.send("HEAD", STREAM.path(), "");
+        LogServerFixture.Answer head = server.send("HEAD", STREAM.path(), "");
         assertThat(head.status()).isEqualTo(200);
         assertThat(head.headers().map())
                 .containsEntry("content-type", List.of("text/event-stream"))
@@ -269,7 +269,7 @@ class StreamedReplyTest {
 
     @Test
     void aClientThatStallsFreesItsThread() throws IOException {
-        try (LogServer hasty = LogServer.start(HASTY)) {
+        try (LogServerFixture hasty = LogServerFixture.start(HASTY)) {
             aStallEndsWriterAndConnection(hasty, hasty);
         }
     }
@@ -278,7 +278,7 @@ class StreamedReplyTest {
     void streamsDoNotHoldUpReadsAndEndWithTheServer() throws IOException {
         List<Socket> sockets = new ArrayList<>();
         List<Endless> writers = new ArrayList<>();
-        try (LogServer own = LogServer.start()) {
+        try (LogServerFixture own = LogServerFixture.start()) {
             for (int i = 0; i < 5; i++) {
                 writers.add(new Endless());
                 writes(own, writers.getLast());
@@ -299,29 +299,29 @@ class StreamedReplyTest {
     void throughAnotherMemberOfACluster(@TempDir Path folder) throws IOException {
         List<String> nodes = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
-            nodes.add("n" + i + "@127.0.0.1:" + Ports.free());
+            nodes.add("n" + i + "@127.0.0.1:" + TestPorts.free());
         }
-        try (LogServer first = member(folder, "n0", nodes);
-                LogServer second = member(folder, "n1", nodes)) {
+        try (LogServerFixture first = member(folder, "n0", nodes);
+                LogServerFixture second = member(folder, "n1", nodes)) {
             Eventually.untilAskingRarely(() -> first.get("/api/v1/projects").status() == 200
                     && second.get("/api/v1/projects").status() == 200);
             boolean firstLeads =
                     first.get("/api/v1/cluster").ok().path("leader").asText().equals("n0");
-            LogServer leader = firstLeads ? first : second;
-            LogServer follower = firstLeads ? second : first;
+            LogServerFixture leader = firstLeads ? first : second;
+            LogServerFixture follower = firstLeads ? second : first;
             piecesArriveAtOnceAndAFailureShows(leader, http, follower.url(""));
             aDepartureEndsTheWriter(leader, http, follower.url(""));
             withoutChunksOnlyAWholeAnswerEndsNormally(leader, follower);
             aStallEndsWriterAndConnection(leader, follower);
             assertThat(follower.send("HEAD", STREAM.path(), "").status()).isEqualTo(200);
-            TraitCommand operation = TraitCommand.of("GET", LogCommand.Trait.ADMINISTERS);
-            operation.answers(leader, _ -> Reply.of(Map.of("from", "the leader")));
+            StubLogCommand operation = StubLogCommand.of("GET", LogCommand.Trait.ADMINISTERS);
+            operation.answers(leader, _ -> LogCommandReply.of(Map.of("from", "the leader")));
             assertThat(follower.get(operation.path()).text()).contains("the leader");
         }
     }
 
-    private static LogServer member(Path folder, String name, List<String> nodes) {
-        return LogServer.start(
+    private static LogServerFixture member(Path folder, String name, List<String> nodes) {
+        return LogServerFixture.start(
                 "http.idle_timeout_seconds=7",
                 "persistence.enabled=true",
                 "persistence.dir=" + folder.resolve(name),

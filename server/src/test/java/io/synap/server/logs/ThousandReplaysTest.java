@@ -45,14 +45,14 @@ class ThousandReplaysTest {
                         () -> random.nextInt(5) == 0 ? CHANGES.get(random.nextInt(CHANGES.size())) : NONE)
                 .limit(REQUESTS)
                 .toList();
-        try (ReplayLab lab = new ReplayLab(folder)) {
+        try (RequestReplayFixture lab = new RequestReplayFixture(folder)) {
             lab.script = (call, exchange) -> {
                 int number = Integer.parseInt(call.uri().replaceFirst("/orders/(\\d+)\\?page=\\1", "$1"));
                 Change change = planted.get(number);
                 boolean isIntact = call.body().equals("{\"n\":" + number + "}")
                         && "Bearer staging".equals(call.headers().get("authorization"));
                 String order = ORDER.formatted(number, 2, 2).replace(change.before(), change.after());
-                ReplayLab.answer(exchange, isIntact ? change.status() : 400, order.replace('\'', '"'));
+                RequestReplayFixture.answer(exchange, isIntact ? change.status() : 400, order.replace('\'', '"'));
             };
             String project = lab.newProject();
             lab.send("POST", "/projects/" + project + "/requests", captures()).ok();

@@ -14,16 +14,16 @@ import org.junit.jupiter.api.Test;
 
 /** Tickets over HTTP. */
 class TicketsTest {
-    private final LogServer server = LogServer.shared();
-    private final Analyses analyses = Analyses.of(server);
+    private final LogServerFixture server = LogServerFixture.shared();
+    private final AnalysisFixture analyses = AnalysisFixture.of(server);
     private final String tickets = analyses.path("/mcp/tickets");
 
     /** @param json with single quotes */
-    private LogServer.Answer create(String json) {
+    private LogServerFixture.Answer create(String json) {
         return server.post(tickets, json.replace('\'', '"'));
     }
 
-    private LogServer.Answer change(String id, String json) {
+    private LogServerFixture.Answer change(String id, String json) {
         return server.send("PATCH", tickets + "/" + id, json.replace('\'', '"'));
     }
 
@@ -33,7 +33,7 @@ class TicketsTest {
 
     @Test
     void theEvidenceIsRedactedAndOutlivesItsLogs() {
-        JsonNode analysis = analyses.of(Analyses.log(3, _ -> "ERROR login failed with password=hunter2xyz"));
+        JsonNode analysis = analyses.of(AnalysisFixture.log(3, _ -> "ERROR login failed with password=hunter2xyz"));
         String id = analysis.path("id").asText();
         String pattern = analysis.at("/result/patterns/0/pattern_id").asText();
         String request = "{'id':'login','title':'Logins fail','analysis':'" + id + "','patterns':['" + pattern + "']}";
@@ -58,7 +58,7 @@ class TicketsTest {
 
     @Test
     void repeatedRequestsMakeOneTicket() {
-        List<CompletableFuture<LogServer.Answer>> sent = IntStream.range(0, 8)
+        List<CompletableFuture<LogServerFixture.Answer>> sent = IntStream.range(0, 8)
                 .mapToObj(_ -> CompletableFuture.supplyAsync(
                         () -> create("{'title':'Disk full'}"), Thread::startVirtualThread))
                 .toList();

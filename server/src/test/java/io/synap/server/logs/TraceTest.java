@@ -3,7 +3,7 @@ package io.synap.server.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.request.RequestRoom;
+import io.synap.analysis.request.RequestRecordStore;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.Trim;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** The tree of a chain. In the texts of this test, {@code @} is the name of its project, which is also its correlation id. */
 final class TraceTest {
-    private final LogServer server = LogServer.shared();
+    private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();
     private final String traceId = "%032x".formatted(0xabc000000000L + Long.parseLong(project.substring(1)));
     private final long start = System.currentTimeMillis() - 60_000;
@@ -185,7 +185,7 @@ final class TraceTest {
         server.client()
                 .rooms()
                 .blocking()
-                .trim(new RequestRoom(server.store(), project).name(), new Trim.KeepEvents(18));
+                .trim(new RequestRecordStore(server.store(), project).name(), new Trim.KeepEvents(18));
 
         JsonNode trace = trace(project + "%C3%A9", "");
         assertThat(lines(trace)).containsExactly("request GET /old");

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.upload.StoredFile;
+import io.synap.analysis.upload.UploadedFileMetadata;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -18,7 +18,7 @@ class UploadTest {
             .mapToObj(number -> "request " + number + " was answered by the cache\n")
             .collect(Collectors.joining());
 
-    private final LogServer server = LogServer.shared();
+    private final LogServerFixture server = LogServerFixture.shared();
     private final String id = server.newProject();
     private final String project = "/api/v1/projects/" + id;
     private final String files = project + "/files";
@@ -78,7 +78,7 @@ class UploadTest {
     void uploadOfAServerThatHasStoppedIsFailed() {
         server.store()
                 .catalogue()
-                .put(StoredFile.KIND, id, "file-1", new StoredFile(id, "file-1", "a", 0, 0, -1, "", 1, 0, 0));
+                .put(UploadedFileMetadata.KIND, id, "file-1", new UploadedFileMetadata(id, "file-1", "a", 0, 0, -1, "", 1, 0, 0));
 
         assertThat(server.get(files + "/file-1").ok().get("status").asText()).isEqualTo("failed");
     }
@@ -150,7 +150,7 @@ class UploadTest {
 
     @Test
     void scannerAndLimitKeepAllLinesOut() {
-        try (LogServer strict = LogServer.start(
+        try (LogServerFixture strict = LogServerFixture.start(
                 "logs.scan_command=case $(grep -oE 'VIRUS|FAULT') in V*) echo VIRUS; exit 1;; F*) exit 2;; esac",
                 "logs.upload_bytes_max=200kb")) {
             String own = "/api/v1/projects/" + strict.newProject();

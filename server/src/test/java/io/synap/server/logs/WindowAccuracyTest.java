@@ -1,11 +1,11 @@
 package io.synap.server.logs;
 
-import static io.synap.server.logs.Traffic.DAY;
-import static io.synap.server.logs.Traffic.MINUTE;
+import static io.synap.server.logs.ApiTrafficFixture.DAY;
+import static io.synap.server.logs.ApiTrafficFixture.MINUTE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.request.RequestRecord;
+import io.synap.analysis.request.HttpRequestRecord;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ class WindowAccuracyTest {
     private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
 
     private final Random random = new Random(SEED);
-    private final Traffic traffic = new Traffic();
+    private final ApiTrafficFixture traffic = new ApiTrafficFixture();
 
     @AfterEach
     void delete() {
@@ -62,15 +62,15 @@ class WindowAccuracyTest {
 
     private void assertPercentiles(int recordsPerMinute) {
         Map<String, DoubleSupplier> distributions = distributions();
-        List<RequestRecord> all = new ArrayList<>();
+        List<HttpRequestRecord> all = new ArrayList<>();
         for (int round = 0; round < 12; round++) {
             // Three minutes in each of four hours, which get slower: the mean of their percentiles would be wrong.
             traffic.at((round / 3 * 300L + round % 3) * MINUTE);
             double factor = 1 + round / 3.0;
-            List<RequestRecord> records = new ArrayList<>();
+            List<HttpRequestRecord> records = new ArrayList<>();
             distributions.forEach((name, millis) -> DoubleStream.generate(millis)
                     .limit(recordsPerMinute)
-                    .forEach(each -> records.add(Traffic.request(Traffic.now(), name, 200, each * factor))));
+                    .forEach(each -> records.add(ApiTrafficFixture.request(ApiTrafficFixture.now(), name, 200, each * factor))));
             traffic.send(records);
             all.addAll(records);
         }
@@ -78,7 +78,7 @@ class WindowAccuracyTest {
         traffic.process();
 
         for (String name : distributions.keySet()) {
-            List<RequestRecord> own =
+            List<HttpRequestRecord> own =
                     all.stream().filter(each -> each.endpoint().equals(name)).toList();
             StringBuilder line = new StringBuilder("%-12s worst error".formatted(name));
             for (String size : List.of("1m", "1h", "1d")) {
@@ -100,12 +100,12 @@ class WindowAccuracyTest {
     }
 
     /** The greatest relative error of its three percentiles. */
-    private static double error(JsonNode window, List<RequestRecord> records) {
+    private static double error(JsonNode window, List<HttpRequestRecord> records) {
         long from = Instant.parse(window.path("windowStart").asText()).toEpochMilli();
         long to = Instant.parse(window.path("windowEnd").asText()).toEpochMilli();
         double[] sorted = records.stream()
                 .filter(each -> each.timeMillis() >= from && each.timeMillis() < to)
-                .mapToDouble(RequestRecord::durationMillis)
+                .mapToDouble(HttpRequestRecord::durationMillis)
                 .sorted()
                 .toArray();
         assertThat(window.path("trafficCount").asInt()).isEqualTo(sorted.length);
@@ -124,10 +124,10 @@ class WindowAccuracyTest {
     void oneThreadFoldsAMillionRecords() {
         List<String> countries = List.of("US", "DE", "FR", "BR", "IN", "JP", "GB", "");
         for (int round = 0; round < 4; round++) {
-            Traffic.windows().stop();
+            ApiTrafficFixture.windows().stop();
             for (int batch = 0; batch < 1000; batch++) {
-                traffic.room.append(Stream.generate(() -> Traffic.request(
-                                Traffic.now() - random.nextInt(5000),
+                traffic.room.append(Stream.generate(() -> ApiTrafficFixture.request(
+                                ApiTrafficFixture.now() - random.nextInt(5000),
                                 "/api/items" + random.nextInt(200) + "/:id",
                                 random.nextInt(100) == 0 ? 500 : 200,
                                 Math.exp(3 + random.nextGaussian()),
@@ -136,7 +136,7 @@ class WindowAccuracyTest {
                         .limit(1000)
                         .toList());
             }
-            Traffic.windows().start();
+            ApiTrafficFixture.windows().start();
             traffic.process();
             assertThat(traffic.status()).isEqualTo((round + 1) + "000000 0 0 0");
         }

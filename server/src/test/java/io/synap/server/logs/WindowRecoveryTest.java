@@ -41,10 +41,10 @@ class WindowRecoveryTest {
         String status = "/api/v1/monitor/metrics/status";
         Eventually.untilAskingRarely(
                 () -> get.apply(status).at("/data/0/folded").asLong() >= records);
-        assertThat(Traffic.rows(get.apply(status), "folded", "late", "lost_batches"))
+        assertThat(ApiTrafficFixture.rows(get.apply(status), "folded", "late", "lost_batches"))
                 .containsExactly(records + " 0 0");
         for (String size : List.of("1m", "1h", "1d")) {
-            List<String> counts = Traffic.rows(get.apply("/api/v1/monitor/metrics?windowSize=" + size), "trafficCount");
+            List<String> counts = ApiTrafficFixture.rows(get.apply("/api/v1/monitor/metrics?windowSize=" + size), "trafficCount");
             assertThat(counts.stream().mapToLong(Long::parseLong).sum()).isEqualTo(records);
         }
     }
@@ -74,22 +74,22 @@ class WindowRecoveryTest {
                 .build();
         HttpResponse<byte[]> answer =
                 http.sendAsync(request, BodyHandlers.ofByteArray()).join();
-        return new LogServer.Answer(answer.statusCode(), answer.headers(), answer.body()).ok();
+        return new LogServerFixture.Answer(answer.statusCode(), answer.headers(), answer.body()).ok();
     }
 
     @Test
     @Tag("nightly")
     void eachRecordCountsOnceAcrossChangesOfTheLeader() throws IOException {
-        List<LogServer> members = LogServer.cluster(folder, 3);
+        List<LogServerFixture> members = LogServerFixture.cluster(folder, 3);
         try {
-            LogServer any = members.getFirst();
+            LogServerFixture any = members.getFirst();
             Eventually.untilAskingRarely(() -> any.get("/api/v1/projects").status() == 200);
             any.post("/api/v1/projects", "{\"id\":\"shop\"}").ok();
             for (int change = 0; change < 2; change++) {
                 members.forEach(member -> member.post(REQUESTS, BATCH).ok());
                 JsonNode leader = any.get("/api/v1/cluster").ok().path("leader");
                 any.post("/api/v1/cluster/drain", "{\"node\":" + leader + "}").ok();
-                for (LogServer member : members) {
+                for (LogServerFixture member : members) {
                     Eventually.untilAskingRarely(
                             () -> member.post(REQUESTS, BATCH).status() == 200);
                 }
@@ -98,7 +98,7 @@ class WindowRecoveryTest {
                         member -> awaitAllCountedOnce(path -> member.get(path).ok()));
             }
         } finally {
-            members.forEach(LogServer::close);
+            members.forEach(LogServerFixture::close);
         }
     }
 }

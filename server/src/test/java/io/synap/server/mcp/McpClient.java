@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.portion.Tokens;
-import io.synap.analysis.store.Json;
-import io.synap.server.logs.LogServer.Answer;
+import io.synap.analysis.portion.LlmTokenEstimator;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.server.logs.LogServerFixture.Answer;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -55,20 +55,20 @@ public final class McpClient {
     }
 
     public CompletableFuture<Answer> send(String method, Map<String, ?> params) {
-        ObjectNode request = Json.MAPPER
+        ObjectNode request = SnakeCaseJson.MAPPER
                 .createObjectNode()
                 .put("jsonrpc", "2.0")
                 .put("id", ID)
                 .put("method", method);
-        ObjectNode own = Json.MAPPER.valueToTree(params);
+        ObjectNode own = SnakeCaseJson.MAPPER.valueToTree(params);
         own.putObject("_meta")
-                .put("io.modelcontextprotocol/protocolVersion", RpcRequest.STATELESS)
+                .put("io.modelcontextprotocol/protocolVersion", JsonRpcRequest.STATELESS)
                 .putObject("io.modelcontextprotocol/clientCapabilities");
         String name = own.path("name").asText(own.path("uri").asText("none"));
         return post(
                 request.set("params", own).toString(),
                 "MCP-Protocol-Version",
-                RpcRequest.STATELESS,
+                JsonRpcRequest.STATELESS,
                 "Mcp-Method",
                 method,
                 "Mcp-Name",
@@ -94,7 +94,7 @@ public final class McpClient {
      * @param arguments names and values in turn
      */
     public JsonNode call(String tool, Object... arguments) {
-        return Json.read(text(tool, false, arguments).getBytes(StandardCharsets.UTF_8), JsonNode.class);
+        return SnakeCaseJson.read(text(tool, false, arguments).getBytes(StandardCharsets.UTF_8), JsonNode.class);
     }
 
     /** What the model reads after a call that fails. */
@@ -103,16 +103,16 @@ public final class McpClient {
     }
 
     private String text(String tool, boolean fails, Object... arguments) {
-        ObjectNode given = Json.MAPPER.createObjectNode();
+        ObjectNode given = SnakeCaseJson.MAPPER.createObjectNode();
         for (int i = 0; i < arguments.length; i += 2) {
-            given.set((String) arguments[i], Json.MAPPER.valueToTree(arguments[i + 1]));
+            given.set((String) arguments[i], SnakeCaseJson.MAPPER.valueToTree(arguments[i + 1]));
         }
         JsonNode response = ask("tools/call", Map.of("name", tool, "arguments", given));
         JsonNode result = response.path("result");
         assertThat(result.path("isError").asText()).as(response::toString).isEqualTo(Boolean.toString(fails));
         String text = result.at("/content/0/text").asText();
         assertThat(result.at("/_meta/io.synap~1tokens").asInt())
-                .isEqualTo(Tokens.count(text))
+                .isEqualTo(LlmTokenEstimator.count(text))
                 .isLessThanOrEqualTo(BUDGETS.getOrDefault(given.path("tier").asText("standard"), 800));
         return text;
     }

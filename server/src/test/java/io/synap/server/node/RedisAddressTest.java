@@ -10,7 +10,7 @@ final class RedisAddressTest {
     @ParameterizedTest
     @CsvSource({"db1, db1:6380", "10.0.0.1, 10.0.0.1:6380", "[fd00::1], fd00::1:6380"})
     void anAddressHasNoBrackets(String host, String expected) {
-        assertThat(RedisAddress.of(new Leadership.Server("n1", host, new ClientPorts(15500, 6380), "")))
+        assertThat(RedisAddress.of(new LeaderTracker.Server("n1", host, new ClientPorts(15500, 6380), "")))
                 .isEqualTo(expected);
     }
 }

@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.alert.ServerFigures.Figure;
-import io.synap.analysis.store.Json;
-import io.synap.engine.Engine;
+import io.synap.analysis.alert.ServerMetricSource.Metric;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.node.MemoryBudget;
-import io.synap.server.node.Node;
+import io.synap.server.node.DataNode;
 import java.time.Clock;
 import java.util.Collections;
 import java.util.List;
@@ -25,15 +25,15 @@ import org.junit.jupiter.api.Test;
 
 /** With the default settings, and a server that the test plays. */
 class PerformanceMonitorTest {
-    private final Engine engine = new Engine(new EngineOptions(42, AccessTracking.NONE, 16 << 20));
-    private final Node node = new Node(
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 16 << 20));
+    private final DataNode node = new DataNode(
             engine,
             null,
             false,
             new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             Clock.systemUTC(),
             new SplittableRandom(1));
-    private final FakeProbe server = new FakeProbe();
+    private final FakePerformanceProbe server = new FakePerformanceProbe();
     private final PerformanceMonitor monitor = new PerformanceMonitor(
             SynapConfig.defaults().performance(), true, server, node.records(), Clock.systemUTC(), _ -> {});
 
@@ -45,7 +45,7 @@ class PerformanceMonitorTest {
     }
 
     private static JsonNode json(CompletionStage<?> answer) {
-        return Json.MAPPER.valueToTree(answer.toCompletableFuture().join());
+        return SnakeCaseJson.MAPPER.valueToTree(answer.toCompletableFuture().join());
     }
 
     private List<String> findings() {
@@ -64,7 +64,7 @@ class PerformanceMonitorTest {
         }
     }
 
-    private Distribution record(String type, String name, Map<String, String> labels, Double... values) {
+    private HistogramSnapshot record(String type, String name, Map<String, String> labels, Double... values) {
         return monitor.custom().record(new CustomMetrics.Change(name, type, "", List.of(), labels, List.of(values)));
     }
 
@@ -92,7 +92,7 @@ class PerformanceMonitorTest {
         server.run("kv.set", 1000, 0.9);
 
         assertThat(findings()).isEmpty();
-        assertThat(monitor.figures()).extracting(Figure::metric).doesNotContain("regression");
+        assertThat(monitor.metrics()).extracting(Metric::metric).doesNotContain("regression");
         server.run("kv.get", 1, 900);
         assertThat(findings()).singleElement().asString().contains("kv.get");
     }
@@ -111,9 +111,9 @@ class PerformanceMonitorTest {
 
     @Test
     void aFullCacheIsNoFindingButAFullDiskIs() {
-        server.data = new Probe.Space(99, 100);
+        server.data = new PerformanceProbe.Space(99, 100);
         server.evicts = true;
-        server.disk = new Probe.Space(91, 100);
+        server.disk = new PerformanceProbe.Space(91, 100);
         assertThat(findings()).containsExactly("warning: the disk is 91 % full");
 
         server.evicts = false;
@@ -182,11 +182,11 @@ class PerformanceMonitorTest {
         record("counter", "orders_total", Map.of(), 100.0);
         pass(7, 1, 1);
         record("counter", "orders_total", Map.of(), 3.0);
-        assertThat(monitor.figures()).extracting(Figure::summary).contains("orders_total has grown by 3");
+        assertThat(monitor.metrics()).extracting(Metric::summary).contains("orders_total has grown by 3");
 
         assertThat(monitor.custom().delete("orders_total")).isTrue();
         record("counter", "orders_total", Map.of(), 2.0);
-        assertThat(monitor.figures()).extracting(Figure::summary).contains("orders_total has grown by 2");
+        assertThat(monitor.metrics()).extracting(Metric::summary).contains("orders_total has grown by 2");
     }
 
     @Test

@@ -3,7 +3,7 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.SynapClient;
 import io.synap.client.room.From;
@@ -78,7 +78,7 @@ class AlertCrashTest {
             Eventually.untilAskingRarely(() -> {
                 new ProjectRooms(client, "shop")
                         .events("told", From.first())
-                        .map(event -> Json.read(event.value(), JsonNode.class))
+                        .map(event -> SnakeCaseJson.read(event.value(), JsonNode.class))
                         .forEach(each -> each.findValuesAsText("n")
                                 .forEach(n -> told.computeIfAbsent(n, group -> new HashSet<>())
                                         .add(each.path("id").asText())));

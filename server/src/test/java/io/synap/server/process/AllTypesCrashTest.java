@@ -3,8 +3,8 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.Ports;
-import io.synap.server.lifecycle.ProgramServer;
+import io.synap.server.TestPorts;
+import io.synap.server.lifecycle.InProcessServerFixture;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -44,16 +44,16 @@ class AllTypesCrashTest {
     @Test
     void stepsSurviveAsAWholeAndReachTheReplica() throws Exception {
         LoggerFactory.getLogger(AllTypesCrashTest.class).info("-Dsynap.seed={}", seed);
-        int port = Ports.free();
+        int port = TestPorts.free();
         String[] settings = {"persistence.fsync=always", "persistence.segment_bytes=1mb", "replication.port=" + port};
-        try (ProgramServer reference = new ProgramServer(folder.resolve("reference"), "persistence.segment_bytes=4mb");
+        try (InProcessServerFixture reference = new InProcessServerFixture(folder.resolve("reference"), "persistence.segment_bytes=4mb");
                 RespClient expected = new RespClient(reference.respPort())) {
             for (int round = 0; round <= ROUNDS; round++) {
                 try (ServerProcess server = ServerProcess.start(folder.resolve("primary"), settings);
                         RespClient client = new RespClient(server.respPort())) {
                     if (round > 0 && !differences(client, expected).isEmpty()) {
                         // The step that was in flight may be there, but only as a whole.
-                        AllTypes.execute(expected, seed, acknowledged.getAndIncrement());
+                        AllKeyTypesWorkload.execute(expected, seed, acknowledged.getAndIncrement());
                         assertThat(differences(client, expected))
                                 .as("after kill %d", round)
                                 .isEmpty();
@@ -64,7 +64,7 @@ class AllTypesCrashTest {
                         int first = acknowledged.get();
                         writeAndKill(server, client, round % 2 == 1);
                         for (int step = first; step < acknowledged.get(); step++) {
-                            AllTypes.execute(expected, seed, step);
+                            AllKeyTypesWorkload.execute(expected, seed, step);
                         }
                     }
                 }
@@ -134,14 +134,14 @@ class AllTypesCrashTest {
     }
 
     private void write(RespClient client) throws IOException {
-        AllTypes.execute(client, seed, acknowledged.get());
+        AllKeyTypesWorkload.execute(client, seed, acknowledged.get());
         acknowledged.incrementAndGet();
     }
 
     /** The keys in which two servers differ. */
     private static List<String> differences(RespClient one, RespClient other) throws IOException {
-        Map<String, String> first = AllTypes.read(one);
-        Map<String, String> second = AllTypes.read(other);
+        Map<String, String> first = AllKeyTypesWorkload.read(one);
+        Map<String, String> second = AllKeyTypesWorkload.read(other);
         assertThat(first).containsKeys("0 renamed", "1 renamed", "0 zset-large", "1 hash-small");
         assertThat(first.values()).noneMatch(value -> value.contains("ErrorReply"));
         return Stream.concat(first.keySet().stream(), second.keySet().stream())

@@ -3,7 +3,7 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -45,7 +45,7 @@ class AnalysisCrashTest {
                 .build();
         HttpResponse<byte[]> response = http.send(request, BodyHandlers.ofByteArray());
         assertThat(response.statusCode()).isBetween(200, 202);
-        return Json.read(response.body(), JsonNode.class);
+        return SnakeCaseJson.read(response.body(), JsonNode.class);
     }
 
     private BlockingQueue<JsonNode> notices(ServerProcess server) {
@@ -57,7 +57,7 @@ class AnalysisCrashTest {
             public CompletionStage<?> onText(WebSocket socket, CharSequence part, boolean last) {
                 parts.append(part);
                 if (last) {
-                    notices.add(Json.read(parts.toString().getBytes(StandardCharsets.UTF_8), JsonNode.class));
+                    notices.add(SnakeCaseJson.read(parts.toString().getBytes(StandardCharsets.UTF_8), JsonNode.class));
                     parts.setLength(0);
                 }
                 socket.request(1);

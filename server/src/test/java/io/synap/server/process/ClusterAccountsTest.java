@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
-import io.synap.server.tls.TestAuthority;
+import io.synap.server.tls.TestCertificateAuthority;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -37,7 +37,7 @@ class ClusterAccountsTest {
     @Test
     void credentialsAreValidOnAllMembersAndAfterTheLeaderIsLost(@TempDir Path folder) throws Exception {
         Path secret = Files.writeString(folder.resolve("secret"), "known to the members only");
-        TestAuthority authority = new TestAuthority(folder);
+        TestCertificateAuthority authority = new TestCertificateAuthority(folder);
         authority.issue("server", Duration.ofDays(1), "127.0.0.1");
         SSLContext trusting = new TlsFiles(Optional.of(authority.authority()), Optional.empty()).context();
         try (ClusterProcesses members = new ClusterProcesses(

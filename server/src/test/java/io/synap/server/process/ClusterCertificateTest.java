@@ -2,7 +2,7 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.tls.TestAuthority;
+import io.synap.server.tls.TestCertificateAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,10 +30,10 @@ class ClusterCertificateTest {
 
     @BeforeAll
     static void start() throws Exception {
-        TestAuthority own = new TestAuthority(Files.createDirectory(folder.resolve("own")));
+        TestCertificateAuthority own = new TestCertificateAuthority(Files.createDirectory(folder.resolve("own")));
         own.issue("member", Duration.ofDays(1), "127.0.0.1");
         own.issue("elsewhere", Duration.ofDays(1), "127.0.0.2");
-        new TestAuthority(Files.createDirectory(folder.resolve("other")))
+        new TestCertificateAuthority(Files.createDirectory(folder.resolve("other")))
                 .issue("member", Duration.ofDays(1), "127.0.0.1");
         members = new ClusterProcesses(folder, tls("own/member", "own"));
     }

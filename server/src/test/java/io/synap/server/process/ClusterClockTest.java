@@ -22,13 +22,13 @@ class ClusterClockTest {
 
     @Test
     void aMemberThatRebootsWithAFastClockAndLeadsAtOnceDoesNotMoveTheTime(@TempDir Path folder) throws IOException {
-        WallClock clock = WallClock.of(folder.resolve("n" + FAST));
+        AdjustableWallClock clock = AdjustableWallClock.of(folder.resolve("n" + FAST));
         try (ClusterProcesses members = new ClusterProcesses(folder)) {
-            Countdown.create(members, members.write("a", "1"));
+            TtlWorkload.create(members, members.write("a", "1"));
             members.awaitOnAll("a", "1");
             // It lacks a write, so it cannot be elected.
             members.get(BEHIND).kill();
-            Countdown countdown = new Countdown();
+            TtlWorkload countdown = new TtlWorkload();
             try (RespClient client = members.connect(members.write("a", "2"), 0)) {
                 assertThat(countdown.use(client, new Random(1))).isTrue();
             }

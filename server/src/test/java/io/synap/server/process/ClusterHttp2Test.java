@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.synap.client.tls.TlsFiles;
-import io.synap.server.tls.TestAuthority;
+import io.synap.server.tls.TestCertificateAuthority;
 import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -37,7 +37,7 @@ class ClusterHttp2Test {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
-        TestAuthority authority = new TestAuthority(folder);
+        TestCertificateAuthority authority = new TestCertificateAuthority(folder);
         authority.issue("server", Duration.ofDays(1), "127.0.0.1");
         members = new ClusterProcesses(
                 folder,

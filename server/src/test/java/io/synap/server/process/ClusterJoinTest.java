@@ -87,7 +87,7 @@ class ClusterJoinTest {
     }
 
     @Test
-    void foundersWithDifferentListsAreToldWhatToDo() {
+    void initialVotersWithDifferentListsAreToldWhatToDo() {
         members.close();
         // The first bootstraps a cluster of two, and the other one would bootstrap one of three.
         members.start(3, list(members.node(3), members.node(4)));

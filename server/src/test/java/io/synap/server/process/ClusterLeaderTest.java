@@ -48,18 +48,18 @@ class ClusterLeaderTest {
     }
 
     @Test
-    void aFollowerPassesOnATransactionFromItsBeginning() throws IOException {
+    void aFollowerForwardsATransactionFromItsBeginning() throws IOException {
         int follower = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
         try (RespClient client = members.connect(follower, 0);
-                RespClient knowsSlots = members.connect(follower, 0)) {
+                RespClient isClusterAware = members.connect(follower, 0)) {
             client.call("MULTI");
             assertThat(client.call("INCR", "a")).isEqualTo("QUEUED");
             assertThat(client.call("EXEC")).isEqualTo(List.of(2L));
 
-            knowsSlots.call("READONLY");
-            knowsSlots.call("MULTI");
-            assertThat(knowsSlots.call("INCR", "a")).asString().contains("MOVED");
-            assertThat(knowsSlots.call("EXEC")).asString().contains("EXECABORT");
+            isClusterAware.call("READONLY");
+            isClusterAware.call("MULTI");
+            assertThat(isClusterAware.call("INCR", "a")).asString().contains("MOVED");
+            assertThat(isClusterAware.call("EXEC")).asString().contains("EXECABORT");
         }
     }
 
@@ -93,7 +93,7 @@ class ClusterLeaderTest {
     }
 
     @Test
-    void aMemberWithoutAMajorityEndsWhatItHasPassedOn() throws Exception {
+    void aMemberWithoutAMajorityEndsWhatItHasForwarded() throws Exception {
         int leader = members.write("a", "1");
         int alone = (leader + 1) % ClusterProcesses.COUNT;
         List<ServerProcess> others = List.of(members.get(leader), members.get((leader + 2) % ClusterProcesses.COUNT));
@@ -140,7 +140,7 @@ class ClusterLeaderTest {
     }
 
     @Test
-    void aMemberHasFilesForTheConnectionsThatItPassesOn() throws Exception {
+    void aMemberHasFilesForTheConnectionsThatItForwards() throws Exception {
         int follower = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
         members.get(follower).kill();
         members.start(follower, ServerProcess.withFiles(FILES_MAX));
@@ -163,7 +163,7 @@ class ClusterLeaderTest {
 
     /** The entries of the cluster still have room in their file, so the leader does not fail. */
     @Test
-    void aLeaderWithoutSpaceForItsOwnLogLetsAnotherOneLead() throws Exception {
+    void aLeaderWithoutSpaceForItsOwnLogStepsDown() throws Exception {
         assumeThat(new ProcessBuilder("sh", "-c", "unshare -rm true").start().waitFor())
                 .withFailMessage("user namespaces are not allowed")
                 .isZero();

@@ -100,7 +100,7 @@ class ClusterLostFolderTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aFolderThatWasPutBackDoesNotVote(boolean startsFirst) throws IOException {
+    void aFolderThatWasRolledBackDoesNotVote(boolean startsFirst) throws IOException {
         members.get(complete).kill();
         putBack();
         if (startsFirst) {
@@ -120,7 +120,7 @@ class ClusterLostFolderTest {
     }
 
     @Test
-    void aFolderThatWasPutBackDoesNotConfirm() throws IOException {
+    void aFolderThatWasRolledBackDoesNotConfirm() throws IOException {
         putBack();
         Eventually.until(() -> members.status(complete).contains("\"leader\":\"\""));
         assertThatThrownBy(() -> members.start(forgetful)).hasMessageContaining(ROLLED_BACK);

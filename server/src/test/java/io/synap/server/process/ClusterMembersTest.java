@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.cli.ClientCommands;
 import io.synap.cli.command.CommandContext;
-import io.synap.cli.command.Connections;
+import io.synap.cli.command.ClientConnectionCache;
 import io.synap.cli.command.TerminalInfo;
 import io.synap.server.Eventually;
 import io.synap.server.cli.SynapCommand;
@@ -89,7 +89,7 @@ class ClusterMembersTest {
                         printed,
                         TerminalInfo.NONE,
                         Map.of(),
-                        new Connections()));
+                        new ClientConnectionCache()));
         String server = members.address(member) + ":" + members.get(member).httpPort();
         line.execute("cluster", "status", "--server", server);
         return printed.toString(StandardCharsets.UTF_8);
@@ -109,7 +109,7 @@ class ClusterMembersTest {
     }
 
     @Test
-    void aLeaderHandsOverWithoutLoadingItsDataAgain() {
+    void aLeaderTransfersLeadershipWithoutLoadingItsDataAgain() {
         int first = members.write("a", "1");
         try (LeaderWriter writer = new LeaderWriter(members, "number")) {
             writer.settle(CONFIRMED);

@@ -1,8 +1,8 @@
 package io.synap.server.process;
 
 import io.synap.server.Eventually;
-import io.synap.server.Ports;
-import io.synap.server.tls.TestAuthority;
+import io.synap.server.TestPorts;
+import io.synap.server.tls.TestCertificateAuthority;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -34,7 +34,7 @@ final class ClusterProcesses implements AutoCloseable {
     private static final int ROLE_MILLIS_MAX = 1_000;
 
     private final Path folder;
-    private final @Nullable Hosts hosts;
+    private final @Nullable NetworkNamespaces hosts;
     private final List<Integer> ports;
     private final List<String> settings;
     private final AtomicReferenceArray<@Nullable ServerProcess> members = new AtomicReferenceArray<>(COUNT_MAX);
@@ -54,7 +54,7 @@ final class ClusterProcesses implements AutoCloseable {
     }
 
     /** @param ports the Raft ports and the replication ports */
-    private ClusterProcesses(Path folder, @Nullable Hosts hosts, List<Integer> ports, String... settings) {
+    private ClusterProcesses(Path folder, @Nullable NetworkNamespaces hosts, List<Integer> ports, String... settings) {
         this.folder = folder;
         this.hosts = hosts;
         this.ports = new CopyOnWriteArrayList<>(ports);
@@ -63,11 +63,11 @@ final class ClusterProcesses implements AutoCloseable {
     }
 
     /** Members with a host each, which show each other their certificates; by loopback without hosts. */
-    static ClusterProcesses on(@Nullable Hosts hosts, Path folder, String... settings) throws Exception {
+    static ClusterProcesses on(@Nullable NetworkNamespaces hosts, Path folder, String... settings) throws Exception {
         if (hosts == null) {
             return new ClusterProcesses(folder, settings);
         }
-        TestAuthority authority = new TestAuthority(folder);
+        TestCertificateAuthority authority = new TestCertificateAuthority(folder);
         for (int i = 0; i < COUNT; i++) {
             authority.issue("n" + i, Duration.ofDays(1), hosts.address(i));
         }
@@ -76,11 +76,11 @@ final class ClusterProcesses implements AutoCloseable {
     }
 
     private static List<Integer> freePorts() {
-        return Stream.generate(Ports::free).limit(2 * COUNT_MAX).toList();
+        return Stream.generate(TestPorts::free).limit(2 * COUNT_MAX).toList();
     }
 
     String address(int member) {
-        Hosts own = hosts;
+        NetworkNamespaces own = hosts;
         return own == null ? "127.0.0.1" : own.address(member);
     }
 
@@ -122,7 +122,7 @@ final class ClusterProcesses implements AutoCloseable {
                 "cluster.nodes=" + nodes,
                 "cluster.node=n" + member,
                 "replication.port=" + ports.get(COUNT_MAX + member)));
-        Hosts own = hosts;
+        NetworkNamespaces own = hosts;
         if (own != null) {
             for (String listener : List.of("http", "resp", "replication", "cluster")) {
                 all.add(listener + ".host=" + address(member));
@@ -175,7 +175,7 @@ final class ClusterProcesses implements AutoCloseable {
 
     /** From its next start on, a member has another port for the others. */
     void move(int member) throws IOException {
-        ports.set(member, Ports.free());
+        ports.set(member, TestPorts.free());
     }
 
     /** Changes a bit of the first file of a member that does not run, among those with such a name. */

@@ -121,7 +121,7 @@ class ClusterSpareTest {
     }
 
     @Test
-    void theSixthServerStandsByUntilAPlaceIsFree() throws IOException {
+    void theSixthServerStandsByUntilThereIsAVacancy() throws IOException {
         members.close();
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
             members.wipe(i);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.SynapClient;
 import io.synap.server.Eventually;
-import io.synap.server.cli.TypedCommands;
+import io.synap.server.cli.CommandLineDriver;
 import io.synap.server.mcp.McpClient;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -68,28 +68,28 @@ class ClusterTest {
         try (RespClient client = members.connect((leader + 1) % ClusterProcesses.COUNT, 0)) {
             client.call("FLUSHALL");
             for (int step = 0; step < 12; step++) {
-                AllTypes.execute(client, 1, step);
+                AllKeyTypesWorkload.execute(client, 1, step);
             }
-            allTypes = AllTypes.read(client);
+            allTypes = AllKeyTypesWorkload.read(client);
         }
-        List<Writer> writers = new ArrayList<>();
+        List<CounterWriter> writers = new ArrayList<>();
         for (int i = 0; i < WRITERS; i++) {
-            writers.add(new Writer("writer" + i, members.get(leader).respPort(), 0));
+            writers.add(new CounterWriter("writer" + i, members.get(leader).respPort(), 0));
         }
-        for (Writer each : writers) {
+        for (CounterWriter each : writers) {
             each.awaitConfirmed(CONFIRMED);
         }
         members.get(leader).kill();
         int next = members.write("b", "2");
         assertThat(next).isNotEqualTo(leader);
-        for (Writer each : writers) {
+        for (CounterWriter each : writers) {
             int last = Integer.parseInt(String.valueOf(members.call(next, "GET", each.key())));
             assertThat(last).isGreaterThanOrEqualTo(each.end());
         }
         members.start(leader);
         members.awaitOnAll("b", "2");
         try (RespClient client = members.connect(next, 0)) {
-            assertThat(AllTypes.read(client)).containsKey("1 zset-large").containsAllEntriesOf(allTypes);
+            assertThat(AllKeyTypesWorkload.read(client)).containsKey("1 zset-large").containsAllEntriesOf(allTypes);
             client.call("FLUSHALL");
         }
     }
@@ -115,7 +115,7 @@ class ClusterTest {
     @Tag("ci")
     void commandsAboutAServerAreAnsweredByTheMemberThatTheyName() {
         int other = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
-        TypedCommands synap = new TypedCommands(members.get(other).httpPort());
+        CommandLineDriver synap = new CommandLineDriver(members.get(other).httpPort());
 
         assertThat(synap.printed("config show cluster.node", "")).containsPattern("cluster.node +n" + other + " ");
     }
@@ -248,7 +248,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void headersAboutTheConnectionAreNotPassedOn() throws IOException {
+    void headersAboutTheConnectionAreNotForwarded() throws IOException {
         int leader = members.write("a", "1");
         String request = "GET /api/v1/kv/a HTTP/1.0\r\nHost: localhost\r\nIf-None-Match: *\r\n";
         try (Socket usual = send(follower(leader).httpPort(), request + "\r\n");
@@ -380,7 +380,7 @@ class ClusterTest {
 
     @Test
     @Tag("nightly")
-    void aMemberThatHasLostItsDiskGetsACopyBeforeItVotes() throws Exception {
+    void aMemberThatHasLostItsDiskGetsAFullSyncBeforeItVotes() throws Exception {
         int leader = members.write("a", "1");
         members.awaitOnAll("a", "1");
         int lost = (leader + 1) % ClusterProcesses.COUNT;

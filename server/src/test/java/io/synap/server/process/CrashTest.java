@@ -45,13 +45,13 @@ class CrashTest {
             "persistence.snapshot.log_bytes=2mb"
         };
         long acknowledged = 0;
-        List<AcknowledgedWrites> writers = List.of();
+        List<KeyCrashWorkload> writers = List.of();
         long durableBefore = 0;
         for (int round = 0; round <= rounds; round++) {
             try (ServerProcess server = ServerProcess.start(data, settings)) {
                 List<String> wrong = new ArrayList<>();
                 try (RespClient reader = new RespClient(server.respPort())) {
-                    for (AcknowledgedWrites writer : writers) {
+                    for (KeyCrashWorkload writer : writers) {
                         wrong.addAll(writer.verify(reader, durableBefore));
                     }
                 }
@@ -73,7 +73,7 @@ class CrashTest {
                 }
                 durableBefore = lossNanosMax == 0 ? System.nanoTime() : killed - lossNanosMax;
                 acknowledged += writers.stream()
-                        .mapToLong(AcknowledgedWrites::acknowledged)
+                        .mapToLong(KeyCrashWorkload::acknowledged)
                         .sum();
             }
         }
@@ -81,17 +81,17 @@ class CrashTest {
         System.err.println("CrashTest " + fsync + ": " + acknowledged + " acknowledged writes");
     }
 
-    private static List<AcknowledgedWrites> newWriters(ServerProcess server, int round, long seed) throws Exception {
-        List<AcknowledgedWrites> writers = new ArrayList<>();
+    private static List<KeyCrashWorkload> newWriters(ServerProcess server, int round, long seed) throws Exception {
+        List<KeyCrashWorkload> writers = new ArrayList<>();
         for (int i = 0; i < CONNECTIONS; i++) {
-            writers.add(new AcknowledgedWrites(
+            writers.add(new KeyCrashWorkload(
                     new RespClient(server.respPort()), "writer" + i + ":", seed + round * 100L + i));
         }
         return writers;
     }
 
     /** A kill before anything was acknowledged would prove nothing. */
-    private static void awaitSomeAcknowledged(List<AcknowledgedWrites> writers) {
+    private static void awaitSomeAcknowledged(List<KeyCrashWorkload> writers) {
         Eventually.until(() -> writers.stream().allMatch(each -> each.acknowledged() > 0));
     }
 }

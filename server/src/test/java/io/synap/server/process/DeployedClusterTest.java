@@ -54,7 +54,7 @@ class DeployedClusterTest {
 
     @BeforeEach
     void install() throws Exception {
-        synap = Installation.packaged(folder.resolve("synap")).resolve("bin/synap");
+        synap = LauncherInstallation.packaged(folder.resolve("synap")).resolve("bin/synap");
         // Each member is at another step of a renewal that begins with a self-signed certificate.
         String renewal = """
             mkdir tls

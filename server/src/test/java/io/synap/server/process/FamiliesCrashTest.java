@@ -37,7 +37,7 @@ class FamiliesCrashTest {
             "persistence.segment_bytes=1mb",
             "persistence.snapshot.log_bytes=1mb"
         };
-        List<Checked> load = List.of();
+        List<CrashWorkload> load = List.of();
         long acknowledged = 0;
         for (int round = 0; round <= ROUNDS; round++) {
             try (ServerProcess server = ServerProcess.start(folder.resolve("data"), settings)) {
@@ -59,35 +59,35 @@ class FamiliesCrashTest {
                     thread.join();
                 }
                 assertThat(failure.get()).as("round %d, seed %d", round, seed).isNull();
-                acknowledged += load.stream().mapToLong(Checked::acknowledged).sum();
+                acknowledged += load.stream().mapToLong(CrashWorkload::acknowledged).sum();
             }
         }
         assertThat(acknowledged).isGreaterThan(ROUNDS * 10L);
         System.err.println("FamiliesCrashTest: " + acknowledged + " acknowledged messages and events");
     }
 
-    private static void verify(ServerProcess server, List<Checked> load, int round, long seed) throws Exception {
+    private static void verify(ServerProcess server, List<CrashWorkload> load, int round, long seed) throws Exception {
         List<String> wrong = new ArrayList<>();
         try (RespClient reader = new RespClient(server.respPort())) {
-            for (Checked each : load) {
+            for (CrashWorkload each : load) {
                 wrong.addAll(each.verify(reader));
             }
         }
         assertThat(wrong).as("after kill %d, seed %d", round, seed).isEmpty();
     }
 
-    private static List<Checked> newLoad(ServerProcess server, int round, long seed) throws Exception {
-        List<Checked> load = new ArrayList<>();
+    private static List<CrashWorkload> newLoad(ServerProcess server, int round, long seed) throws Exception {
+        List<CrashWorkload> load = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
             long own = seed + round * 100L + i;
-            load.add(new AcknowledgedQueue(new RespClient(server.respPort()), "jobs" + i, own));
-            load.add(new AcknowledgedRoom(new RespClient(server.respPort()), "room" + i, own));
+            load.add(new QueueCrashWorkload(new RespClient(server.respPort()), "jobs" + i, own));
+            load.add(new RoomCrashWorkload(new RespClient(server.respPort()), "room" + i, own));
         }
         return load;
     }
 
     /** A kill before anything was acknowledged would prove nothing. */
-    private static void awaitSomeAcknowledged(List<Checked> load) {
+    private static void awaitSomeAcknowledged(List<CrashWorkload> load) {
         Eventually.until(() -> load.stream().allMatch(each -> each.acknowledged() > 0));
     }
 }

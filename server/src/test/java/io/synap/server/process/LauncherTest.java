@@ -26,7 +26,7 @@ final class LauncherTest {
 
     @BeforeEach
     void install() throws IOException {
-        installed = Installation.in(folder.resolve("Größe ☃"));
+        installed = LauncherInstallation.in(folder.resolve("Größe ☃"));
     }
 
     private String run(Map<String, String> environment, String... arguments) throws IOException, InterruptedException {
@@ -71,7 +71,7 @@ final class LauncherTest {
 
     @Test
     void anInstalledLauncherFindsItsProgramAndSettingsThroughALink() throws Exception {
-        Path packaged = Installation.packaged(folder.resolve("Größe/synap 1"));
+        Path packaged = LauncherInstallation.packaged(folder.resolve("Größe/synap 1"));
         Path link = Files.createSymbolicLink(folder.resolve("link"), packaged.resolve("bin/synap"));
         Files.writeString(packaged.resolve("config.yml"), "installed: 1");
         assertThat(run(Map.of(), link, "server"))

@@ -35,7 +35,7 @@ class LocalClusterTest {
     private Process start(int httpPort) throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(SharedClasses.OF_THIS_RUN.options());
+        command.addAll(ClassDataArchive.OF_THIS_RUN.options());
         command.addAll(List.of("-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
         command.addAll(List.of("io.synap.server.SynapMain", "cluster", "local", "--restart-after=0s"));
         command.addAll(List.of("--data=" + folder, "--http-port=" + httpPort, "--resp-port=0"));

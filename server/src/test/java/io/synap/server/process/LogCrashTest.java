@@ -3,7 +3,7 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogRecord;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.SynapClient;
@@ -140,7 +140,7 @@ class LogCrashTest {
                     .containsOnly((long) LINES);
             assertThat(rooms.checkpoint().lines()).isEqualTo(lines);
             assertThat(rooms.patterns()
-                            .mapToLong(event -> Json.read(event.value(), JsonNode.class)
+                            .mapToLong(event -> SnakeCaseJson.read(event.value(), JsonNode.class)
                                     .at("/head/count")
                                     .asLong())
                             .sum())

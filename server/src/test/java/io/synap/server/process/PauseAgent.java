@@ -47,7 +47,7 @@ public final class PauseAgent implements ClassFileTransformer {
 
     private static final String SERVICE = "org/apache/ratis/grpc/server/GrpcServerProtocolService";
 
-    private static volatile Pauses pauses = new Pauses(Path.of("."));
+    private static volatile PausePointController pauses = new PausePointController(Path.of("."));
     private static volatile String member = "";
 
     private final List<Hook> hooks = new ArrayList<>();
@@ -60,10 +60,10 @@ public final class PauseAgent implements ClassFileTransformer {
         hooks.add(new Hook(SERVICE, "requestVote", receive));
         hooks.add(new Hook(SERVICE, "startLeaderElection", receive));
         hooks.add(new Hook(SERVICE + "$ServerRequestStreamObserver", "onNext", receive));
-        hooks.add(new Hook("io/synap/replication/consensus/Readiness", "expect", code -> call(code.aload(0), "leads")));
+        hooks.add(new Hook("io/synap/replication/consensus/LeaderStallWatchdog", "watch", code -> call(code.aload(0), "leads")));
         if (!pauses.hasTermGuard()) {
             hooks.add(new Hook(
-                    "io/synap/replication/consensus/TermGuard",
+                    "io/synap/replication/consensus/RaftTermGuard",
                     "around",
                     code -> code.aload(1).areturn()));
         }
@@ -78,7 +78,7 @@ public final class PauseAgent implements ClassFileTransformer {
 
     /** Runs in the process of the member, before it starts. */
     public static void premain(String data, Instrumentation classes) {
-        pauses = new Pauses(Objects.requireNonNull(Path.of(data).getParent()));
+        pauses = new PausePointController(Objects.requireNonNull(Path.of(data).getParent()));
         member = Path.of(data).getFileName().toString();
         classes.addTransformer(new PauseAgent());
     }

@@ -3,7 +3,7 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.Ports;
+import io.synap.server.TestPorts;
 import io.synap.server.process.PauseSchedule.Isolated;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -91,7 +91,7 @@ class PausePointTest {
 
     @Test
     void aThreadThatIsHeldThroughAnElectionLosesNothing() throws Exception {
-        Pauses pauses = Pauses.install(folder);
+        PausePointController pauses = PausePointController.install(folder);
         try (ClusterProcesses members = start(folder)) {
             run(
                     members,
@@ -103,7 +103,7 @@ class PausePointTest {
             List<PauseSchedule> migrations =
                     schedules().stream().filter(each -> each.point().migrates()).toList();
             if (!migrations.isEmpty()) {
-                String other = "n1@127.0.0.1:" + Ports.free();
+                String other = "n1@127.0.0.1:" + TestPorts.free();
                 try (ServerProcess _ = ServerProcess.start(
                         folder.resolve("group2"), "cluster.enabled=true", "cluster.nodes=[" + other + "]")) {
                     Eventually.untilAskingRarely(
@@ -115,10 +115,10 @@ class PausePointTest {
         }
     }
 
-    private void run(ClusterProcesses members, Pauses pauses, List<PauseSchedule> schedules) throws Exception {
+    private void run(ClusterProcesses members, PausePointController pauses, List<PauseSchedule> schedules) throws Exception {
         for (PauseSchedule each : schedules) {
             LOG.info("-Dsynap.seed={} -Dsynap.seeds=1, in {}", each.seed(), folder);
-            assertThat(new PauseRun(members, pauses, each, OUTAGE_MAX).run())
+            assertThat(new PauseScheduleRunner(members, pauses, each, OUTAGE_MAX).run())
                     .as("%s", each)
                     .isEmpty();
         }
@@ -131,10 +131,10 @@ class PausePointTest {
         List<String> violations = new ArrayList<>();
         for (PauseSchedule each : fault.schedules().limit(ATTEMPTS_MAX).toList()) {
             Path own = folder.resolve("seed" + each.seed());
-            Pauses pauses = Pauses.install(own).withoutTermGuard();
+            PausePointController pauses = PausePointController.install(own).withoutTermGuard();
             try (ClusterProcesses members = start(own)) {
                 members.awaitVoters();
-                violations.addAll(new PauseRun(members, pauses, each, EXPECTED_OUTAGE).run());
+                violations.addAll(new PauseScheduleRunner(members, pauses, each, EXPECTED_OUTAGE).run());
             }
             LOG.info("without the guard, seed {} finds {}", each.seed(), violations);
             if (violations.stream().anyMatch(found -> found.matches(fault.violation))) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.synap.server.logging.LogCollector;
+import io.synap.server.logging.FakeLogCollector;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -63,7 +63,7 @@ class PlantedSecretsTest {
         Path key = Files.writeString(folder.resolve("admin"), ADMIN + "\n");
         Path collectorKey = Files.writeString(folder.resolve("collector"), "Bearer planted-collector-key");
         Map<String, String> shown = new TreeMap<>();
-        try (LogCollector collector = new LogCollector();
+        try (FakeLogCollector collector = new FakeLogCollector();
                 ServerProcess server = ServerProcess.start(
                         data,
                         "auth.admin_key_file=" + key,

@@ -2,7 +2,7 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.Ports;
+import io.synap.server.TestPorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ class ReplicaFaultsTest {
     void aReplicaThatIsKilledAndFrozenAtAnyMomentBecomesTheSame() throws Exception {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
-        int port = Ports.free();
+        int port = TestPorts.free();
         try (ServerProcess primary = start("primary", port);
                 RespClient client = new RespClient(primary.respPort())) {
             for (int i = 0; i < VALUES; i++) {
@@ -76,7 +76,7 @@ class ReplicaFaultsTest {
     void aReplicaWhoseLinkIsCutAtAnyMomentBecomesTheSame() throws Exception {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
-        int port = Ports.free();
+        int port = TestPorts.free();
         try (ServerProcess primary = start("primary", port);
                 RespClient client = new RespClient(primary.respPort());
                 FaultProxy network = new FaultProxy(port)) {
@@ -103,23 +103,23 @@ class ReplicaFaultsTest {
 
     @Test
     void aReplicaTakesOverWithEveryWriteThatWaitedForIt() throws Exception {
-        int port = Ports.free();
-        int next = Ports.free();
+        int port = TestPorts.free();
+        int next = TestPorts.free();
         List<Integer> confirmed = new ArrayList<>();
         ServerProcess replica;
         try (ServerProcess primary = start("first", port);
                 RespClient client = new RespClient(primary.respPort())) {
             replica = start("second", next, "replication.follow=127.0.0.1:" + port);
             assertThat(client.call("WAIT", "1", "60000")).isEqualTo(1L);
-            List<Writer> writers = new ArrayList<>();
+            List<CounterWriter> writers = new ArrayList<>();
             for (int i = 0; i < WRITERS; i++) {
-                writers.add(new Writer("writer" + i, primary.respPort(), 1));
+                writers.add(new CounterWriter("writer" + i, primary.respPort(), 1));
             }
-            for (Writer each : writers) {
+            for (CounterWriter each : writers) {
                 each.awaitConfirmed(CONFIRMED);
             }
             primary.kill();
-            for (Writer each : writers) {
+            for (CounterWriter each : writers) {
                 confirmed.add(each.end());
             }
         }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.SynapClient;
 import io.synap.client.queue.MessagePage;
 import io.synap.server.Eventually;
@@ -46,7 +46,7 @@ class ScheduleCrashTest {
                     "POST",
                     "/jobs/schedules",
                     "{\"id\":\"s\",\"type\":\"beat\",\"cron\":\"* * * * * *\",\"missed\":\"all\",\"missed_max\":1000}");
-            long tick = Json.read(made.substring(4).getBytes(UTF_8), JsonNode.class)
+            long tick = SnakeCaseJson.read(made.substring(4).getBytes(UTF_8), JsonNode.class)
                     .path("next_ms")
                     .asLong();
             for (int round = 0; round < kills; round++) {

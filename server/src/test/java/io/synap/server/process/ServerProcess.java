@@ -1,7 +1,7 @@
 package io.synap.server.process;
 
 import io.synap.server.Eventually;
-import io.synap.server.Ports;
+import io.synap.server.TestPorts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -58,7 +58,7 @@ public final class ServerProcess implements AutoCloseable {
      * @param before what comes before the command of the server
      */
     static ServerProcess start(List<String> before, Path data, String... settings) {
-        return start(before, SharedClasses.OF_THIS_RUN.options(), data, settings);
+        return start(before, ClassDataArchive.OF_THIS_RUN.options(), data, settings);
     }
 
     /** @param classes the options of the JVM for its classes */
@@ -94,7 +94,7 @@ public final class ServerProcess implements AutoCloseable {
     private static String startRefused(List<String> before, Path data, String... settings) {
         Path log = data.resolveSibling(data.getFileName() + ".refused.log");
         try {
-            Process process = launch(before, SharedClasses.OF_THIS_RUN.options(), data, log, settings);
+            Process process = launch(before, ClassDataArchive.OF_THIS_RUN.options(), data, log, settings);
             String out = readyLine(process.inputReader());
             if (out.startsWith("ready")) {
                 process.destroyForcibly().waitFor();
@@ -117,7 +117,7 @@ public final class ServerProcess implements AutoCloseable {
         List<String> command = new ArrayList<>(before);
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(classes);
-        command.addAll(Agents.options(data));
+        command.addAll(JavaAgents.options(data));
         command.addAll(List.of(
                 "-Xmx128m",
                 "-XX:+UseSerialGC",
@@ -132,10 +132,10 @@ public final class ServerProcess implements AutoCloseable {
                 "replication.port=0"));
         // An option goes before a setting.
         if (Stream.of(settings).noneMatch(each -> each.startsWith("http.port="))) {
-            command.addAll(List.of("--http-port", Integer.toString(Ports.free())));
+            command.addAll(List.of("--http-port", Integer.toString(TestPorts.free())));
         }
         if (Stream.of(settings).noneMatch(each -> each.startsWith("resp.port="))) {
-            command.addAll(List.of("--resp-port", Integer.toString(Ports.free())));
+            command.addAll(List.of("--resp-port", Integer.toString(TestPorts.free())));
         }
         for (String setting : settings) {
             command.add("--set");

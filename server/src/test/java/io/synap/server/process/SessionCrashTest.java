@@ -3,7 +3,7 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.operation.SessionId;
-import io.synap.server.http.SessionSpeaker;
+import io.synap.server.http.SessionTestClient;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -45,7 +45,7 @@ class SessionCrashTest {
         List<String> before = new ArrayList<>();
         List<String> state;
         try (ServerProcess server = ServerProcess.start(data, "persistence.fsync=always");
-                SessionSpeaker speaker = SessionSpeaker.byProtobuf(server.httpPort(), SESSION)) {
+                SessionTestClient speaker = SessionTestClient.byProtobuf(server.httpPort(), SESSION)) {
             for (String line : List.of(
                     "kv.set {'key':'old','value':'was here'}",
                     "queue.create {'queue':'jobs'}",
@@ -64,7 +64,7 @@ class SessionCrashTest {
         // Once from the log, and once from a snapshot with the log behind it.
         for (int start = 0; start < 2; start++) {
             try (ServerProcess server = ServerProcess.start(data, "persistence.fsync=always");
-                    SessionSpeaker speaker = SessionSpeaker.byProtobuf(server.httpPort(), SESSION)) {
+                    SessionTestClient speaker = SessionTestClient.byProtobuf(server.httpPort(), SESSION)) {
                 for (int i = REQUESTS.size() - 1; i >= 0; i--) {
                     assertThat(speaker.ask(i + 1, 1, REQUESTS.get(i)))
                             .as(REQUESTS.get(i))
@@ -77,7 +77,7 @@ class SessionCrashTest {
         }
     }
 
-    private static List<String> all(SessionSpeaker speaker, List<String> lines) throws IOException {
+    private static List<String> all(SessionTestClient speaker, List<String> lines) throws IOException {
         List<String> answers = new ArrayList<>();
         for (String line : lines) {
             answers.add(speaker.ask(0, 0, line));

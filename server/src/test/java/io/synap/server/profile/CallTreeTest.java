@@ -43,7 +43,7 @@ class CallTreeTest {
 
     @Test
     void arraysAreNamedAsInSourceCode() {
-        assertThat(Profile.typeName("[[B")).isEqualTo("byte[][]");
-        assertThat(Profile.typeName("[Ljava.lang.String;")).isEqualTo("java.lang.String[]");
+        assertThat(RecordedProfile.typeName("[[B")).isEqualTo("byte[][]");
+        assertThat(RecordedProfile.typeName("[Ljava.lang.String;")).isEqualTo("java.lang.String[]");
     }
 }

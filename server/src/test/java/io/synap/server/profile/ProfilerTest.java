@@ -49,7 +49,7 @@ class ProfilerTest {
 
     @Test
     void aNearlyFullFolderIsRefused() {
-        assertThatThrownBy(() -> Profiler.ensureRoom(64 << 20)).hasMessage("64 MiB are free, but 192 are needed");
+        assertThatThrownBy(() -> Profiler.ensureDiskSpace(64 << 20)).hasMessage("64 MiB are free, but 192 are needed");
     }
 
     @ParameterizedTest
@@ -78,9 +78,9 @@ class ProfilerTest {
     @ParameterizedTest
     @EnumSource
     @Tag("ci")
-    void recordingHasOnlySamples(Sampler sampler, @TempDir Path folder) throws IOException {
+    void recordingHasOnlySamples(JfrSampler sampler, @TempDir Path folder) throws IOException {
         Path file = folder.resolve("recording.jfr");
-        Profile profile = new Profile(sampler);
+        RecordedProfile profile = new RecordedProfile(sampler);
         try (Recording recording = new Recording()) {
             sampler.enable(recording, Duration.ofMillis(4), 500);
             recording.start();
@@ -92,7 +92,7 @@ class ProfilerTest {
         }
         assertThat(RecordingFile.readAllEvents(file))
                 .extracting(event -> event.getEventType().getName())
-                .isSubsetOf(sampler.event(), Sampler.LOST);
+                .isSubsetOf(sampler.event(), JfrSampler.LOST);
         profile.read(file);
     }
 }

@@ -3,7 +3,7 @@ package io.synap.server.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.node.BufferBudget;
+import io.synap.server.node.ConnectionBufferBudget;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
@@ -59,14 +59,14 @@ class BackpressureTest {
             }
             assertThat(server.bufferLimitsExceeded()).isZero();
             Eventually.until(() -> server.server().buffers().taken() == 4 * BUFFERS_BYTES
-                    && server.server().replyOverdraft().tryTake(-1));
+                    && server.server().replyOvercommit().tryTake(-1));
         }
     }
 
     /** Returns the number of items that have arrived. */
     private static int storeAndTake(RespTestServer server, int id, Random random) throws IOException {
         int delivered = 0;
-        try (RawConnection client = new RawConnection(server.port(), 32 * 1024)) {
+        try (RawRespConnection client = new RawRespConnection(server.port(), 32 * 1024)) {
             for (int round = 0; round < ROUNDS; round++) {
                 String key = id + ":" + round;
                 String item = key + "v".repeat(random.nextInt(150_000));
@@ -77,7 +77,7 @@ class BackpressureTest {
         return delivered;
     }
 
-    private static String run(RawConnection client, String commands, String key, String item) throws IOException {
+    private static String run(RawRespConnection client, String commands, String key, String item) throws IOException {
         String reply = "";
         for (String command : commands.split("; ", -1)) {
             client.send(encode(command, key, item));
@@ -88,7 +88,7 @@ class BackpressureTest {
     }
 
     private static String encode(String command, String key, String item) {
-        return RawConnection.encode(Stream.of(command.split(" ", -1))
+        return RawRespConnection.encode(Stream.of(command.split(" ", -1))
                 .map(word -> word.equals("K") ? key : word.equals("V") ? item : word)
                 .toList());
     }
@@ -97,8 +97,8 @@ class BackpressureTest {
     void commandsWaitForMemoryAndSmallOnesPass() throws IOException {
         String item = "v".repeat(40_000);
         try (RespTestServer server = RespTestServer.onOneLoop();
-                RawConnection client = new RawConnection(server.port());
-                RawConnection other = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port());
+                RawRespConnection other = new RawRespConnection(server.port())) {
             for (String way : WAYS) {
                 String key = "k" + WAYS.indexOf(way);
                 String commands = way.replace(" ->", ";");
@@ -118,8 +118,8 @@ class BackpressureTest {
     @Test
     void blockedClientTakesItsElementWhenThereIsMemory() throws IOException {
         try (RespTestServer server = RespTestServer.onOneLoop();
-                RawConnection client = new RawConnection(server.port());
-                RawConnection other = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port());
+                RawRespConnection other = new RawRespConnection(server.port())) {
             client.send("BLPOP jobs 0\r\n");
             Eventually.holds(() -> other.call("INFO", "clients").contains("blocked_clients:1"));
             Runnable release = exhaust(server);
@@ -133,7 +133,7 @@ class BackpressureTest {
     void replyAboveItsLimitIsRefusedBeforeTheWrite() throws IOException {
         try (RespTestServer server =
                         RespTestServer.start(s -> RespTestServer.withLimits(s, s.limits(), 10, 0, BUFFERS_BYTES));
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             String item = "v".repeat(1 << 20);
             run(client, "RPUSH list V; SET string V", "", item);
             assertThat(client.call("LPOP", "list")).startsWith("-ERR").contains("resp.output_buffer_bytes_max");
@@ -144,12 +144,12 @@ class BackpressureTest {
 
     /** Takes all memory and the overdraft; the result returns them. */
     private static Runnable exhaust(RespTestServer server) {
-        BufferBudget budget = server.server().buffers();
-        Eventually.until(() -> server.server().replyOverdraft().tryTake(-1));
+        ConnectionBufferBudget budget = server.server().buffers();
+        Eventually.until(() -> server.server().replyOvercommit().tryTake(-1));
         budget.changed(1L << 40);
         return () -> {
             budget.changed(-(1L << 40));
-            server.server().replyOverdraft().release(-1);
+            server.server().replyOvercommit().release(-1);
         };
     }
 }

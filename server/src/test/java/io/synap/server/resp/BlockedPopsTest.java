@@ -2,9 +2,9 @@ package io.synap.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
-import io.synap.server.node.Role;
+import io.synap.server.node.ReplicationRole;
 import io.synap.server.process.ServerProcess;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -31,8 +31,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class BlockedPopsTest {
     private static RespTestServer server;
 
-    private final List<RawConnection> clients = new ArrayList<>();
-    private RawConnection other;
+    private final List<RawRespConnection> clients = new ArrayList<>();
+    private RawRespConnection other;
 
     @BeforeAll
     static void start() {
@@ -52,37 +52,37 @@ class BlockedPopsTest {
 
     @AfterEach
     void disconnect() throws IOException {
-        for (RawConnection client : clients) {
+        for (RawRespConnection client : clients) {
             client.close();
         }
         Eventually.until(() -> waiters() == 0 && !server.node().waiters().isServing());
     }
 
-    private RawConnection connect() throws IOException {
-        clients.add(new RawConnection(server.port()));
+    private RawRespConnection connect() throws IOException {
+        clients.add(new RawRespConnection(server.port()));
         return clients.getLast();
     }
 
     private static int waiters() {
-        return IntStream.range(0, Slots.SHARDS)
+        return IntStream.range(0, HashSlots.SHARDS)
                 .map(server.node().waiters()::count)
                 .sum();
     }
 
-    private static void send(RawConnection client, String commands) throws IOException {
+    private static void send(RawRespConnection client, String commands) throws IOException {
         client.send(commands.replace(";", "\r\n") + "\r\n");
     }
 
-    private RawConnection blocked(String commands) throws IOException {
+    private RawRespConnection blocked(String commands) throws IOException {
         int before = waiters();
-        RawConnection client = connect();
+        RawRespConnection client = connect();
         send(client, commands);
         Eventually.until(() -> waiters() > before);
         return client;
     }
 
     /** The words and numbers of the next replies. */
-    private static String replies(RawConnection client, int count) throws IOException {
+    private static String replies(RawRespConnection client, int count) throws IOException {
         StringBuilder all = new StringBuilder();
         for (int i = 0; i < count; i++) {
             all.append(client.reply());
@@ -101,7 +101,7 @@ class BlockedPopsTest {
 
     @Test
     void clientsAreServedInTheirOrderAndBeforeTheNextCommand() throws IOException {
-        List<RawConnection> line = List.of(
+        List<RawRespConnection> line = List.of(
                 blocked("BLPOP l 0"),
                 blocked("BRPOP l 0"),
                 blocked("BLMPOP 0 1 l LEFT COUNT 2"),
@@ -117,9 +117,9 @@ class BlockedPopsTest {
 
     @Test
     void aClientThatWaitsForTwoKeysDoesNotOvertakeOnEither() throws IOException {
-        RawConnection first = blocked("BLPOP a 0");
-        RawConnection second = blocked("BLPOP a 0");
-        RawConnection both = blocked("BLPOP a b 0");
+        RawRespConnection first = blocked("BLPOP a 0");
+        RawRespConnection second = blocked("BLPOP a 0");
+        RawRespConnection both = blocked("BLPOP a b 0");
         Eventually.holds(() -> other.call("INFO", "clients").contains("blocked_clients:3\r\ntotal_blocking_keys:2\r"));
 
         execute("MULTI;RPUSH b 3;RPUSH a 1 2;EXEC");
@@ -145,7 +145,7 @@ class BlockedPopsTest {
                 "FLUSHALL;EVAL \"redis.call('RPUSH', 'l', 'x')\" 0"
             })
     void everyWayToMakeAListWakes(String commands) throws IOException {
-        RawConnection waiting = blocked("BLPOP l 0");
+        RawRespConnection waiting = blocked("BLPOP l 0");
 
         assertThat(execute(commands)).doesNotContain("-");
 
@@ -154,8 +154,8 @@ class BlockedPopsTest {
 
     @Test
     void aClientThatWaitsForASortedSetDoesNotHoldUpOneThatWaitsForAList() throws IOException {
-        RawConnection sorted = blocked("BZPOPMIN k 0");
-        RawConnection list = blocked("BLPOP k 0");
+        RawRespConnection sorted = blocked("BZPOPMIN k 0");
+        RawRespConnection list = blocked("BLPOP k 0");
 
         execute("RPUSH k x;ZADD k 1 y");
 
@@ -165,9 +165,9 @@ class BlockedPopsTest {
 
     @Test
     void aMoveWakesTheNextClientAndOneThatFailsLosesNothing() throws IOException {
-        RawConnection failing = blocked("BLMOVE a string LEFT LEFT 0");
-        RawConnection moving = blocked("BRPOPLPUSH a b 0");
-        RawConnection last = blocked("BLPOP b 0;PING");
+        RawRespConnection failing = blocked("BLMOVE a string LEFT LEFT 0");
+        RawRespConnection moving = blocked("BRPOPLPUSH a b 0");
+        RawRespConnection last = blocked("BLPOP b 0;PING");
 
         execute("SET string s;RPUSH a x");
 
@@ -183,8 +183,8 @@ class BlockedPopsTest {
         Eventually.until(() -> waiters() == 0);
         blocked("BLMOVE l m LEFT LEFT 0").reset();
         Eventually.until(() -> waiters() == 0);
-        RawConnection unblocked = blocked("CLIENT ID;BLPOP l 0");
-        RawConnection patient = blocked("BLPOP l 0");
+        RawRespConnection unblocked = blocked("CLIENT ID;BLPOP l 0");
+        RawRespConnection patient = blocked("BLPOP l 0");
         assertThat(execute("CLIENT UNBLOCK " + replies(unblocked, 1))).isEqualTo("1");
         assertThat(replies(unblocked, 1)).isEqualTo("null");
 
@@ -202,11 +202,11 @@ class BlockedPopsTest {
     @Test
     void aServerThatStopsBeingPrimaryEndsTheWait() throws IOException {
         try (RespTestServer own = RespTestServer.start();
-                RawConnection client = new RawConnection(own.port())) {
+                RawRespConnection client = new RawRespConnection(own.port())) {
             send(client, "BLPOP l 0");
-            Eventually.until(() -> own.node().waiters().count(Slots.shardOf(new byte[] {'l'})) == 1);
+            Eventually.until(() -> own.node().waiters().count(HashSlots.shardOf(new byte[] {'l'})) == 1);
 
-            own.node().become(Role.LOADING);
+            own.node().become(ReplicationRole.LOADING);
 
             assertThat(client.reply()).startsWith("-LOADING");
         }
@@ -219,7 +219,7 @@ class BlockedPopsTest {
         int count = 10_000;
         List<Socket> waiting = new ArrayList<>();
         try (ServerProcess process = ServerProcess.start(data, "resp.connections_max=10100")) {
-            other = new RawConnection(process.respPort());
+            other = new RawRespConnection(process.respPort());
             clients.add(other);
             for (int i = 0; i < count; i++) {
                 waiting.add(new Socket(InetAddress.getLoopbackAddress(), process.respPort()));
@@ -239,7 +239,7 @@ class BlockedPopsTest {
             execute("RPUSH l " + String.join(" ", elements.subList(count / 2, count)) + " left");
 
             List<String> expected = elements.stream()
-                    .map(each -> RawConnection.encode(List.of("l", each)))
+                    .map(each -> RawRespConnection.encode(List.of("l", each)))
                     .toList();
             List<String> received = new ArrayList<>();
             for (Socket client : waiting) {

@@ -2,12 +2,12 @@ package io.synap.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.replication.clock.KeptTime;
+import io.synap.replication.clock.PersistedClock;
 import io.synap.server.Eventually;
-import io.synap.server.node.Expiry;
+import io.synap.server.node.ExpirySweeper;
 import io.synap.server.process.RespClient;
-import io.synap.server.time.Clocks;
-import io.synap.server.time.NodeTime;
+import io.synap.server.time.ClockSources;
+import io.synap.server.time.NodeClock;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Instant;
@@ -32,9 +32,9 @@ final class ClockStepTest {
     @ParameterizedTest
     @ValueSource(longs = {HOUR, -HOUR})
     void nothingEndsEarlyAndNothingIsHeldUp(long step) throws Exception {
-        NodeTime time = new NodeTime(Clocks.ofMachine(clock), KeptTime.NONE, 0, false, kept -> {});
+        NodeClock time = new NodeClock(ClockSources.ofMachine(clock), PersistedClock.NONE, 0, false, kept -> {});
         try (RespTestServer server = RespTestServer.by(time);
-                Expiry expiry = new Expiry(server.node(), 10, 100);
+                ExpirySweeper expiry = new ExpirySweeper(server.node(), 10, 100);
                 RespClient client = new RespClient(server.port())) {
             client.call("SET", "session", "1", "EX", "600");
             client.call("SET", "lock", "old");

@@ -25,7 +25,7 @@ class CollectionComparisonTest {
     @ValueSource(ints = {2, 3})
     void everyScriptedReplyIsTheSame(int version) throws IOException {
         for (String family : List.of("hashes", "sets", "lists")) {
-            try (Peers peers = Peers.redis(version)) {
+            try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
                 peers.play("/resp/comparison-" + family + ".txt");
             }
         }
@@ -34,14 +34,14 @@ class CollectionComparisonTest {
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
     void everyReplyAboutTheDeadlinesOfFieldsIsTheSame(int version) throws IOException {
-        try (Peers peers = Peers.valkey(version)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.valkey(version)) {
             peers.play("/resp/comparison-field-deadlines.txt");
         }
     }
 
     @Test
     void everyCommandRefusesAStringAndTooFewArguments() throws IOException {
-        try (Peers peers = Peers.redis(2)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             peers.same("SET", "1", "string");
             for (CommandSpec spec : CommandCatalogue.ALL) {
                 boolean isOurs =
@@ -63,7 +63,7 @@ class CollectionComparisonTest {
 
     @Test
     void aRandomHistoryOfHashesIsTheSame() throws IOException {
-        history(Peers.redis(2), """
+        history(RedisComparisonFixture.redis(2), """
             HSET k pairs|HSET k m m|HSETNX k m m|HDEL k members|HDEL k m|HINCRBY k m i|HGET k m|HMGET k m m m|HSTRLEN k m|\
             HLEN k|~2 HGETALL k|~ HKEYS k|~ HVALS k|HEXISTS k m\
             """);
@@ -71,7 +71,7 @@ class CollectionComparisonTest {
 
     @Test
     void aRandomHistoryOfDeadlinesIsTheSame() throws IOException {
-        history(Peers.valkey(3), """
+        history(RedisComparisonFixture.valkey(3), """
             HSET k pairs|HDEL k members|HSETEX k PXAT t FIELDS 2 m m m m|HSETEX k FXX KEEPTTL FIELDS 1 m m|HINCRBY k m i|\
             HPEXPIREAT k t FIELDS 3 m m m|HPEXPIREAT k t NX FIELDS 2 m m|HPEXPIREAT k t GT FIELDS 2 m m|HPERSIST k FIELDS 2 m m|\
             HPEXPIREAT k t LT FIELDS 2 m m|HGETEX k PXAT t FIELDS 2 m m|HGETDEL k FIELDS 2 m m|HPEXPIRETIME k FIELDS 4 m m m m|\
@@ -81,7 +81,7 @@ class CollectionComparisonTest {
 
     @Test
     void aRandomHistoryOfSetsIsTheSame() throws IOException {
-        history(Peers.redis(3), """
+        history(RedisComparisonFixture.redis(3), """
             SADD k members|SADD k members|SADD k m|SREM k members|SREM k m|SMOVE k k m|SMISMEMBER k m m m|SCARD k|~ SMEMBERS k|\
             ~ SINTER k k|~ SUNION k k k|~ SDIFF k k k|SINTERSTORE k k k|SUNIONSTORE k k k|SDIFFSTORE k k k|SINTERCARD 2 k k LIMIT i\
             """);
@@ -89,7 +89,7 @@ class CollectionComparisonTest {
 
     @Test
     void aRandomHistoryOfListsIsTheSame() throws IOException {
-        history(Peers.redis(2), """
+        history(RedisComparisonFixture.redis(2), """
             LPUSH k members|RPUSH k members|RPUSHX k m|LPOP k|RPOP k i|LMPOP 2 k k LEFT COUNT i|LMOVE k k LEFT RIGHT|RPOPLPUSH k k|\
             LINDEX k i|LSET k i m|LRANGE k i i|LRANGE k 0 -1|LTRIM k i i|LREM k i m|LINSERT k BEFORE m m|LINSERT k AFTER m m|\
             LPOS k m RANK i|LPOS k m COUNT i MAXLEN i|LLEN k\
@@ -97,7 +97,7 @@ class CollectionComparisonTest {
     }
 
     /** Compares random commands. In their forms, k is a key, m a member, i an integer, t a time; the collections grow and shrink. */
-    private static void history(Peers peers, String forms) throws IOException {
+    private static void history(RedisComparisonFixture peers, String forms) throws IOException {
         try (peers) {
             SplittableRandom random = peers.random();
             String[] all = forms.split("\\|", -1);
@@ -109,7 +109,7 @@ class CollectionComparisonTest {
                 if (step % 200 == 199) {
                     peers.same("DEL", "k0", "k1");
                 } else if (command.getFirst().startsWith("~")) {
-                    peers.same(Peers.unordered(command.removeFirst().length()), command.toArray(String[]::new));
+                    peers.same(RedisComparisonFixture.unordered(command.removeFirst().length()), command.toArray(String[]::new));
                 } else {
                     peers.same(command.toArray(String[]::new));
                 }

@@ -31,7 +31,7 @@ final class DataTypesTest {
         """)
     void aValueReadsTheSameAfterDumpRestoreAndRename(String write, String read, String reply) throws IOException {
         String expected = reply.replace("|", "\r\n");
-        try (RawConnection client = new RawConnection(SERVER.port())) {
+        try (RawRespConnection client = new RawRespConnection(SERVER.port())) {
             client.call("FLUSHALL");
             client.call(write.split(" ", -1));
             assertThat(client.call(read.split(" ", -1))).isEqualTo(expected);

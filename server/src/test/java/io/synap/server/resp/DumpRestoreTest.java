@@ -3,10 +3,10 @@ package io.synap.server.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.rdb.Crc64;
-import io.synap.protocol.rdb.Item;
-import io.synap.protocol.rdb.Item.StreamId;
-import io.synap.protocol.rdb.Payload;
-import io.synap.protocol.rdb.PayloadWriter;
+import io.synap.protocol.rdb.RdbValueElement;
+import io.synap.protocol.rdb.RdbValueElement.StreamId;
+import io.synap.protocol.rdb.RdbDumpPayload;
+import io.synap.protocol.rdb.DumpPayloadWriter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -27,17 +27,17 @@ final class DumpRestoreTest {
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
     void everyOptionAndErrorIsThatOfRedis(int version) throws IOException {
-        try (Peers peers = Peers.redis(version)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
             peers.play("/resp/restore.txt");
         }
     }
 
-    private static String dump(RawConnection from, String key) throws IOException {
-        return RedisData.strings(from.call("DUMP", key)).getFirst();
+    private static String dump(RawRespConnection from, String key) throws IOException {
+        return RedisSampleData.strings(from.call("DUMP", key)).getFirst();
     }
 
-    private static void copyAll(RawConnection from, RawConnection to) throws IOException {
-        for (String key : new RedisData(from).keys()) {
+    private static void copyAll(RawRespConnection from, RawRespConnection to) throws IOException {
+        for (String key : new RedisSampleData(from).keys()) {
             String deadline = from.call("PEXPIRETIME", key).strip().substring(1).replace("-1", "0");
             assertThat(to.call("RESTORE", key, deadline, dump(from, key), "ABSTTL", "REPLACE"))
                     .as(key)
@@ -48,23 +48,23 @@ final class DumpRestoreTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void everyTypeTravelsInBothDirections(boolean isValkey) throws IOException {
-        try (Peers peers = isValkey ? Peers.valkey(2) : Peers.redis(2)) {
-            RedisData theirs = new RedisData(peers.theirs());
+        try (RedisComparisonFixture peers = isValkey ? RedisComparisonFixture.valkey(2) : RedisComparisonFixture.redis(2)) {
+            RedisSampleData theirs = new RedisSampleData(peers.theirs());
             theirs.addSmall();
             theirs.addLarge(1000);
             theirs.run("CONFIG SET sanitize-dump-payload yes");
             Map<String, String> expected = theirs.content();
-            new RedisData(peers.ours()).run("SET stream replaced", "XADD list 1-1 a b", "XADD stream:groups 999-1 a b");
+            new RedisSampleData(peers.ours()).run("SET stream replaced", "XADD list 1-1 a b", "XADD stream:groups 999-1 a b");
 
             copyAll(peers.theirs(), peers.ours());
-            RedisData.assertSame(new RedisData(peers.ours()).content(), expected);
+            RedisSampleData.assertSame(new RedisSampleData(peers.ours()).content(), expected);
             if (isValkey) {
                 // Valkey refuses the encoding that Redis 7.0 demands for a value of 16,378 bytes.
                 peers.same("XDEL", "stream", "11-90");
                 expected = theirs.content();
             }
             copyAll(peers.ours(), peers.theirs());
-            RedisData.assertSame(theirs.content(), expected);
+            RedisSampleData.assertSame(theirs.content(), expected);
             peers.same("XREVRANGE", "stream", "+", "-");
             peers.same("XREADGROUP", "GROUP", "billing", "ann", "STREAMS", "stream:groups", "0");
             peers.same("XREADGROUP", "GROUP", "billing", "ann", "COUNT", "2", "STREAMS", "stream:groups", ">");
@@ -73,13 +73,13 @@ final class DumpRestoreTest {
 
     @Test
     void deadlinesOfFieldsTravelToValkeyAndBack() throws IOException {
-        try (Peers peers = Peers.valkey(2)) {
-            new RedisData(peers.theirs()).run("HSET h a 1 b 2", "HPEXPIREAT h " + RedisData.DEADLINE + " FIELDS 1 b");
+        try (RedisComparisonFixture peers = RedisComparisonFixture.valkey(2)) {
+            new RedisSampleData(peers.theirs()).run("HSET h a 1 b 2", "HPEXPIREAT h " + RedisSampleData.DEADLINE + " FIELDS 1 b");
 
             copyAll(peers.theirs(), peers.ours());
             copyAll(peers.ours(), peers.theirs());
 
-            assertThat(peers.same("HPEXPIRETIME", "h", "FIELDS", "2", "a", "b")).contains(RedisData.DEADLINE);
+            assertThat(peers.same("HPEXPIRETIME", "h", "FIELDS", "2", "a", "b")).contains(RedisSampleData.DEADLINE);
         }
     }
 
@@ -90,38 +90,38 @@ final class DumpRestoreTest {
     @Test
     void refusedPayloadChangesNothing() throws IOException {
         byte[] name = {'g'};
-        Item event = new Item.Event(new StreamId(1, 1), List.of(name, name));
-        Item counters = new Item.Counters(new StreamId(9, 9), 2, StreamId.ZERO);
-        Item group = new Item.Group(name, StreamId.ZERO, 0);
-        Item reader = new Item.Reader(name, name, 0);
-        Item pending = new Item.Pending(name, name, new StreamId(1, 1), 0, 1);
-        Map<List<Item>, String> refusals = Map.of(
+        RdbValueElement event = new RdbValueElement.Event(new StreamId(1, 1), List.of(name, name));
+        RdbValueElement counters = new RdbValueElement.Counters(new StreamId(9, 9), 2, StreamId.ZERO);
+        RdbValueElement group = new RdbValueElement.Group(name, StreamId.ZERO, 0);
+        RdbValueElement reader = new RdbValueElement.Reader(name, name, 0);
+        RdbValueElement pending = new RdbValueElement.Pending(name, name, new StreamId(1, 1), 0, 1);
+        Map<List<RdbValueElement>, String> refusals = Map.of(
                 List.of(event, counters, group, reader, pending, reader, pending), "-ERR Bad data format",
                 List.of(event, event, counters), "-ERR Bad data format",
                 List.of(event, counters, group, group), "-ERR Bad data format",
-                List.of(new Item.Scored(name, Double.NaN)), "-ERR Bad data format",
-                List.of(counters, new Item.Group(new byte[2000], StreamId.ZERO, 0)), "-LIMITREACHED",
-                List.of(event, new Item.Event(new StreamId(2, 2), List.of(name, new byte[2 << 20])), counters),
+                List.of(new RdbValueElement.Scored(name, Double.NaN)), "-ERR Bad data format",
+                List.of(counters, new RdbValueElement.Group(new byte[2000], StreamId.ZERO, 0)), "-LIMITREACHED",
+                List.of(event, new RdbValueElement.Event(new StreamId(2, 2), List.of(name, new byte[2 << 20])), counters),
                         "-ERR message exceeds");
-        try (Peers peers = Peers.redis(2)) {
-            RawConnection ours = peers.ours();
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
+            RawRespConnection ours = peers.ours();
             ours.call("XADD", "k", "7-7", "a", "b");
-            Map<String, String> before = new RedisData(ours).content();
+            Map<String, String> before = new RedisSampleData(ours).content();
 
             for (var refusal : refusals.entrySet()) {
-                assertThat(ours.call("RESTORE", "k", "0", text(PayloadWriter.of(refusal.getKey())), "REPLACE"))
+                assertThat(ours.call("RESTORE", "k", "0", text(DumpPayloadWriter.of(refusal.getKey())), "REPLACE"))
                         .startsWith(refusal.getValue());
             }
-            peers.same("RESTORE", "k", "0", text(Payload.ofLibraries(List.of(name))), "REPLACE");
-            assertThat(new RedisData(ours).content()).isEqualTo(before);
+            peers.same("RESTORE", "k", "0", text(RdbDumpPayload.ofLibraries(List.of(name))), "REPLACE");
+            assertThat(new RedisSampleData(ours).content()).isEqualTo(before);
         }
     }
 
     /** The checksum is made right again, so that the content is read. */
     @Test
     void changedPayloadIsRefusedOrGivesAKeyThatWorks() throws IOException {
-        try (Peers peers = Peers.redis(2)) {
-            new RedisData(peers.theirs())
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
+            new RedisSampleData(peers.theirs())
                     .run(
                             "HSET hash a 1 b 2",
                             "ZADD sorted 1.5 a 2 b",
@@ -132,7 +132,7 @@ final class DumpRestoreTest {
                             "XGROUP CREATE stream g 0",
                             "XREADGROUP GROUP g ann STREAMS stream >",
                             "XDEL stream 1-1");
-            RawConnection ours = peers.ours();
+            RawRespConnection ours = peers.ours();
             SplittableRandom random = peers.random();
             for (String key : List.of("hash", "sorted", "set", "list", "stream")) {
                 byte[] intact = dump(peers.theirs(), key).getBytes(StandardCharsets.ISO_8859_1);
@@ -158,8 +158,8 @@ final class DumpRestoreTest {
 
     @Test
     void idleTimeIsSet() throws IOException {
-        try (Peers peers = Peers.redis(2)) {
-            RawConnection ours = peers.ours();
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
+            RawRespConnection ours = peers.ours();
             ours.call("SADD", "a", "x");
 
             ours.call("RESTORE", "b", "0", dump(ours, "a"), "IDLETIME", "1000000");

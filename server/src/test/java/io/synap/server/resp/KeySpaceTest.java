@@ -3,7 +3,7 @@ package io.synap.server.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.limit.TransactionLimit;
+import io.synap.server.limit.TransactionSizeLimit;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -22,25 +22,25 @@ class KeySpaceTest {
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
     void everyScriptedReplyIsTheSame(int version) throws IOException {
-        try (Peers peers = Peers.redis(version)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
             peers.play("/resp/keyspace.txt");
         }
     }
 
     @Test
     void commandsForStringsTreatACollectionAsInRedis() throws IOException {
-        try (Peers peers = Peers.redis(2)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             peers.play("/resp/strings-and-collections.txt");
         }
     }
 
     @Test
     void everyReplyOfARandomSessionIsTheSame() throws IOException {
-        try (Peers peers = Peers.redis(2)) {
-            RandomKeys commands = new RandomKeys(peers.random());
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
+            KeyCommandGenerator commands = new KeyCommandGenerator(peers.random());
             for (int i = 0; i < 3000; i++) {
                 String[] command = commands.next();
-                peers.same(command[0].equals("KEYS") ? Peers.unordered(1) : UnaryOperator.identity(), command);
+                peers.same(command[0].equals("KEYS") ? RedisComparisonFixture.unordered(1) : UnaryOperator.identity(), command);
             }
         }
     }
@@ -61,15 +61,15 @@ class KeySpaceTest {
         BLPOP list 0                             | RPUSH {list}near v; RENAME {list}near list
         """)
     void aBlockedClientGetsTheSameReply(String blocking, String others) throws IOException {
-        try (Peers peers = Peers.redis(2);
-                Peers blocked = Peers.redis(2)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2);
+                RedisComparisonFixture blocked = RedisComparisonFixture.redis(2)) {
             blocked.same("SELECT", "1");
             peers.same("SELECT", "1");
             peers.same("XGROUP", "CREATE", "s", "g", "$", "MKSTREAM");
-            for (RawConnection each : List.of(blocked.ours(), blocked.theirs())) {
-                each.send(RawConnection.encode(List.of(blocking.split(" "))));
+            for (RawRespConnection each : List.of(blocked.ours(), blocked.theirs())) {
+                each.send(RawRespConnection.encode(List.of(blocking.split(" "))));
             }
-            for (RawConnection each : List.of(peers.ours(), peers.theirs())) {
+            for (RawRespConnection each : List.of(peers.ours(), peers.theirs())) {
                 Eventually.holds(() -> each.call("CLIENT", "LIST").contains("flags=b db=1"));
             }
             for (String command : others.split("; ", -1)) {
@@ -83,14 +83,14 @@ class KeySpaceTest {
     @ParameterizedTest
     @ValueSource(strings = {"RPUSH from @", "SADD from @", "HSET from @ v", "ZADD from 1 @", "XADD from * f @"})
     void aLargeValueReplacesAKeyOfAnyType(String add) throws IOException {
-        try (Peers peers = Peers.redis(2)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             for (int i = 1; i <= 4; i++) {
                 peers.same(add.replace("*", i + "-1")
                         .replace("@", i + "x".repeat(40_000))
                         .split(" "));
             }
             String payload =
-                    RedisData.strings(peers.theirs().call("DUMP", "from")).getFirst();
+                    RedisSampleData.strings(peers.theirs().call("DUMP", "from")).getFirst();
             for (String present : List.of("XADD to 9-9 f v", "SET to v", "RPUSH to v")) {
                 for (String commands : List.of(
                         "COPY from to REPLACE",
@@ -120,8 +120,8 @@ class KeySpaceTest {
 
     @Test
     void aScanFindsEveryStreamThatStaysWhileOthersComeAndGo() throws IOException {
-        try (Peers peers = Peers.redis(2)) {
-            RawConnection ours = peers.ours();
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
+            RawRespConnection ours = peers.ours();
             Set<String> missing = new HashSet<>();
             for (int i = 0; i < 200; i++) {
                 ours.call("XADD", "{s}goes" + i, "*", "f", "v");
@@ -149,7 +149,7 @@ class KeySpaceTest {
 
     @Test
     void longRepliesContinueInTheDatabaseOfTheirClient() throws IOException {
-        try (Peers peers = Peers.redis(2)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             peers.same("SELECT", "7");
             for (int i = 1; i <= 300; i++) {
                 peers.same("XADD", "s", i + "-1", "f", "v");
@@ -168,7 +168,7 @@ class KeySpaceTest {
     /** This server has no thread that removes what is expired. */
     @Test
     void anExpiredStreamIsAbsentBeforeItIsRemoved() throws IOException {
-        try (Peers peers = Peers.redis(2)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             for (String next : List.of(
                     "XADD s 1-1 f v",
                     "XGROUP CREATE s g 0",
@@ -192,8 +192,8 @@ class KeySpaceTest {
     @Test
     void streamAboveTheLimitMovesOnlyWithinItsShard() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection ours = new RawConnection(server.port())) {
-            server.node().limit(new TransactionLimit(2 << 20));
+                RawRespConnection ours = new RawRespConnection(server.port())) {
+            server.node().limit(new TransactionSizeLimit(2 << 20));
             for (int i = 0; i < 3; i++) {
                 ours.call("XADD", "s", "*", "f", "v".repeat(1_000_000));
             }

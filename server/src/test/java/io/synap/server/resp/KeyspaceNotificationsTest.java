@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.synap.engine.kv.EvictionPolicy;
-import io.synap.server.node.Expiry;
+import io.synap.server.node.ExpirySweeper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -36,8 +36,8 @@ class KeyspaceNotificationsTest {
     private static @Nullable RedisProcess redis;
 
     private RespTestServer server = RespTestServer.start();
-    private PublishedNotices published = new PublishedNotices(server.node());
-    private Expiry expiry = new Expiry(server.node(), 10, 100);
+    private KeyspaceNotificationCollector published = new KeyspaceNotificationCollector(server.node());
+    private ExpirySweeper expiry = new ExpirySweeper(server.node(), 10, 100);
     private int markers;
 
     @BeforeAll
@@ -72,7 +72,7 @@ class KeyspaceNotificationsTest {
         SplittableRandom random = new SplittableRandom(SEED);
         List<List<String>> commands = new ArrayList<>();
         commands.addAll(RedisComparisonTest.randomSession(random).subList(0, 4000));
-        commands.addAll(RandomStreams.session(random));
+        commands.addAll(StreamCommandGenerator.session(random));
         compare(flags, commands);
     }
 
@@ -106,8 +106,8 @@ class KeyspaceNotificationsTest {
     @Test
     void settingIsShownTheSame() throws IOException {
         RedisProcess peer = peer();
-        try (RawConnection ours = new RawConnection(server.port());
-                RawConnection theirs = new RawConnection(peer.port())) {
+        try (RawRespConnection ours = new RawRespConnection(server.port());
+                RawRespConnection theirs = new RawRespConnection(peer.port())) {
             for (String flags : List.of("KEA", "g$K", "An", "g$lshzxetdn", "nmE", "xKE$", "", "AKEm", "KEq", "off")) {
                 for (String[] command : List.of(
                         new String[] {"CONFIG", "SET", "notify-keyspace-events", flags},
@@ -119,8 +119,8 @@ class KeyspaceNotificationsTest {
     }
 
     @Test
-    void expiredKeysAreToldOnceAndBeforeWhatTakesTheirPlace() throws IOException {
-        try (RawConnection client = new RawConnection(server.port())) {
+    void expiredKeysAreReportedOnceAndBeforeWhatTakesTheirPlace() throws IOException {
+        try (RawRespConnection client = new RawRespConnection(server.port())) {
             client.call("CONFIG", "SET", "notify-keyspace-events", "Exn$g");
             client.call("SET", "a", "1", "PX", "1");
             assertThat(published.next()).isEqualTo("__keyevent@0__:new a");
@@ -154,8 +154,8 @@ class KeyspaceNotificationsTest {
     }
 
     @Test
-    void everyEvictedKeyIsTold() throws IOException {
-        try (RawConnection client = new RawConnection(server.port())) {
+    void everyEvictedKeyIsReported() throws IOException {
+        try (RawRespConnection client = new RawRespConnection(server.port())) {
             client.call("CONFIG", "SET", "notify-keyspace-events", "Ke");
             client.call("SET", "a", "1".repeat(1_000));
             client.call("SET", "b", "1".repeat(1_000));
@@ -167,8 +167,8 @@ class KeyspaceNotificationsTest {
     }
 
     @Test
-    void nothingIsToldUnlessItIsAskedFor() throws IOException {
-        try (RawConnection client = new RawConnection(server.port())) {
+    void nothingIsReportedUnlessItIsAskedFor() throws IOException {
+        try (RawRespConnection client = new RawRespConnection(server.port())) {
             client.call("SET", "a", "1");
             client.call("CONFIG", "SET", "notify-keyspace-events", "KEA");
             client.call("GET", "none");
@@ -183,9 +183,9 @@ class KeyspaceNotificationsTest {
     }
 
     @Test
-    void changesOfOneKeyByManyClientsAreToldInTheirOrder() throws Exception {
+    void changesOfOneKeyByManyClientsAreReportedInTheirOrder() throws Exception {
         int rounds = 2000;
-        try (RawConnection setup = new RawConnection(server.port())) {
+        try (RawRespConnection setup = new RawRespConnection(server.port())) {
             setup.call("CONFIG", "SET", "notify-keyspace-events", "K$g");
         }
         List<CompletableFuture<Void>> clients = new ArrayList<>();
@@ -198,7 +198,7 @@ class KeyspaceNotificationsTest {
         for (CompletableFuture<Void> client : clients) {
             client.get(60, TimeUnit.SECONDS);
         }
-        try (RawConnection last = new RawConnection(server.port())) {
+        try (RawRespConnection last = new RawRespConnection(server.port())) {
             last.call("SET", "end", "");
         }
         for (String message = published.next(); !message.equals("__keyspace@0__:end set"); message = published.next()) {
@@ -210,7 +210,7 @@ class KeyspaceNotificationsTest {
     }
 
     private void takeTurns(int rounds) {
-        try (RawConnection client = new RawConnection(server.port())) {
+        try (RawRespConnection client = new RawRespConnection(server.port())) {
             client.send("SET turn 1 NX\r\nDEL turn\r\n".repeat(rounds));
             for (int i = 0; i < 2 * rounds; i++) {
                 client.reply();
@@ -231,11 +231,11 @@ class KeyspaceNotificationsTest {
 
     private void compare(String flags, List<List<String>> commands) throws IOException {
         RedisProcess peer = peer();
-        try (RawConnection ours = new RawConnection(server.port());
-                RawConnection theirs = new RawConnection(peer.port());
-                RawConnection listener = new RawConnection(peer.port())) {
+        try (RawRespConnection ours = new RawRespConnection(server.port());
+                RawRespConnection theirs = new RawRespConnection(peer.port());
+                RawRespConnection listener = new RawRespConnection(peer.port())) {
             listener.call("PSUBSCRIBE", "__key*__:*");
-            for (RawConnection each : List.of(ours, theirs)) {
+            for (RawRespConnection each : List.of(ours, theirs)) {
                 each.call("FLUSHALL");
                 each.call("CONFIG", "SET", "notify-keyspace-events", flags);
             }
@@ -257,7 +257,7 @@ class KeyspaceNotificationsTest {
     }
 
     /** Changes a key so that this is certainly published. */
-    private static void mark(RawConnection client, String marker, String flags) throws IOException {
+    private static void mark(RawRespConnection client, String marker, String flags) throws IOException {
         client.call("CONFIG", "SET", "notify-keyspace-events", "E$");
         client.call("SET", marker, "");
         client.call("CONFIG", "SET", "notify-keyspace-events", "");
@@ -266,7 +266,7 @@ class KeyspaceNotificationsTest {
     }
 
     /** What Redis published until that key was set. */
-    private static List<String> until(RawConnection listener, String marker) throws IOException {
+    private static List<String> until(RawRespConnection listener, String marker) throws IOException {
         List<String> told = new ArrayList<>();
         while (true) {
             // An array of four bulk strings, each a line with its length and a line with itself.

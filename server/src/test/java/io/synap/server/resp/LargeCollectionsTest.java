@@ -74,7 +74,7 @@ class LargeCollectionsTest {
         List<String> elements =
                 numbers(0, 10_000).stream().map(each -> each + "x".repeat(1000)).toList();
         add("RPUSH", "l", elements);
-        try (RawConnection slow = new RawConnection(server.port(), 4096)) {
+        try (RawRespConnection slow = new RawRespConnection(server.port(), 4096)) {
             slow.send("LRANGE l 0 -1\r\nPING\r\n");
             String header = slow.bytes("*10000\r\n".length());
 
@@ -84,7 +84,7 @@ class LargeCollectionsTest {
                             .toList());
             other.call("DEL", "l");
 
-            String expected = RawConnection.encode(elements) + "+PONG\r\n";
+            String expected = RawRespConnection.encode(elements) + "+PONG\r\n";
             assertThat(expected.equals(header + slow.bytes(expected.length() - header.length())))
                     .isTrue();
         }
@@ -108,7 +108,7 @@ class LargeCollectionsTest {
                 .mapToObj(i -> i % 4 == 0 ? "kept" : "gone")
                 .toList();
         add("RPUSH", "l", elements);
-        try (RawConnection removing = new RawConnection(server.port())) {
+        try (RawRespConnection removing = new RawRespConnection(server.port())) {
             removing.send("LREM l 0 gone\r\n");
             long pushed = 0;
             while (!removing.hasReply()) {

@@ -2,7 +2,7 @@ package io.synap.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.limit.TransactionLimit;
+import io.synap.server.limit.TransactionSizeLimit;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,16 +22,16 @@ final class LargeSortedSetsTest {
     private static final int SIZE = Integer.getInteger("synap.members", 1_100_000);
 
     private static RespTestServer server;
-    private static RawConnection client;
-    private static RawConnection other;
+    private static RawRespConnection client;
+    private static RawRespConnection other;
 
     @BeforeAll
     static void fill() throws IOException {
         server = RespTestServer.onOneLoop();
         // A million members.
-        server.node().limit(new TransactionLimit(64_000_000));
-        client = new RawConnection(server.port());
-        other = new RawConnection(server.port());
+        server.node().limit(new TransactionSizeLimit(64_000_000));
+        client = new RawRespConnection(server.port());
+        other = new RawRespConnection(server.port());
         for (int first = 0; first < SIZE; first += BATCH) {
             List<String> command = new ArrayList<>(List.of("ZADD", "z"));
             IntStream.range(first, first + BATCH).forEach(i -> Collections.addAll(command, "" + i, "" + i));
@@ -51,7 +51,7 @@ final class LargeSortedSetsTest {
     }
 
     private static String members(int from, int to) {
-        return RawConnection.encode(
+        return RawRespConnection.encode(
                 IntStream.range(from, to).mapToObj(Integer::toString).toList());
     }
 

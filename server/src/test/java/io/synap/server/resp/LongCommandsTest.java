@@ -31,17 +31,17 @@ class LongCommandsTest {
         List<String> words = new ArrayList<>(count + 1);
         words.add(command);
         IntStream.range(0, count).mapToObj(argument).forEach(words::add);
-        return RawConnection.encode(words);
+        return RawRespConnection.encode(words);
     }
 
-    private static void setKeys(RawConnection client) throws IOException {
+    private static void setKeys(RawRespConnection client) throws IOException {
         client.send(all("MSET", 2 * KEYS, i -> i % 2 == 0 ? "key" + i / 2 : "v"));
         assertThat(client.reply()).isEqualTo("+OK\r\n");
     }
 
     @Test
     void theNamesOfAClientAreLimited() throws IOException {
-        try (RawConnection client = new RawConnection(server.port())) {
+        try (RawRespConnection client = new RawRespConnection(server.port())) {
             String name = "n".repeat(1024);
             assertThat(client.call("CLIENT", "SETNAME", name)).isEqualTo("+OK\r\n");
             assertThat(client.call("CLIENT", "SETNAME", name + "n")).contains("longer than 1024 bytes");
@@ -52,8 +52,8 @@ class LongCommandsTest {
 
     @Test
     void othersAreServedWhileManyKeysAreRemoved() throws IOException {
-        try (RawConnection client = new RawConnection(server.port());
-                RawConnection other = new RawConnection(server.port())) {
+        try (RawRespConnection client = new RawRespConnection(server.port());
+                RawRespConnection other = new RawRespConnection(server.port())) {
             setKeys(client);
             client.send(all("UNLINK", KEYS + 1, i -> "key" + i) + "PING\r\n");
             boolean midway = false;
@@ -70,8 +70,8 @@ class LongCommandsTest {
 
     @Test
     void whatAClientRemovesGoesEvenIfItLeavesAtOnce() throws IOException {
-        try (RawConnection other = new RawConnection(server.port())) {
-            try (RawConnection client = new RawConnection(server.port())) {
+        try (RawRespConnection other = new RawRespConnection(server.port())) {
+            try (RawRespConnection client = new RawRespConnection(server.port())) {
                 setKeys(client);
                 client.send(all("UNLINK", KEYS, i -> "key" + i));
                 while (other.call("EXISTS", "key0").equals(":1\r\n")) {
@@ -85,27 +85,27 @@ class LongCommandsTest {
 
     @Test
     void whatAClientRemovesGoesEvenIfItLeavesWithMuchUnread() throws IOException {
-        String publish = RawConnection.encode(List.of("PUBLISH", "news", "m".repeat(1_000_000)));
+        String publish = RawRespConnection.encode(List.of("PUBLISH", "news", "m".repeat(1_000_000)));
         int last = publish.length() - 1;
-        List<RawConnection> publishers = new ArrayList<>();
+        List<RawRespConnection> publishers = new ArrayList<>();
         try (RespTestServer strict = RespTestServer.waitingAt(0);
-                RawConnection other = new RawConnection(strict.port())) {
+                RawRespConnection other = new RawRespConnection(strict.port())) {
             setKeys(other);
             for (int i = 0; i < 10; i++) {
-                publishers.add(new RawConnection(strict.port()));
+                publishers.add(new RawRespConnection(strict.port()));
                 publishers.getLast().send(publish.substring(0, last));
             }
-            try (RawConnection client = new RawConnection(strict.port(), 4 * 1024)) {
+            try (RawRespConnection client = new RawRespConnection(strict.port(), 4 * 1024)) {
                 assertThat(client.call("HELLO", "3")).startsWith("%");
                 assertThat(client.call("SUBSCRIBE", "news")).startsWith(">");
                 client.send(all("UNLINK", KEYS, i -> "key" + i));
                 while (other.call("EXISTS", "key0").equals(":1\r\n")) {
                     // It has not started.
                 }
-                for (RawConnection each : publishers) {
+                for (RawRespConnection each : publishers) {
                     each.send(publish.substring(last));
                 }
-                for (RawConnection each : publishers) {
+                for (RawRespConnection each : publishers) {
                     assertThat(each.reply()).isEqualTo(":1\r\n");
                     each.close();
                 }
@@ -123,8 +123,8 @@ class LongCommandsTest {
 
     @Test
     void nothingGoesOnOnceTheServerHasStopped() throws IOException {
-        try (RawConnection other = new RawConnection(server.port());
-                RawConnection client = new RawConnection(server.port())) {
+        try (RawRespConnection other = new RawRespConnection(server.port());
+                RawRespConnection client = new RawRespConnection(server.port())) {
             setKeys(client);
             client.send(all("UNLINK", KEYS, i -> "key" + i));
             while (other.call("EXISTS", "key0").equals(":1\r\n")) {
@@ -140,7 +140,7 @@ class LongCommandsTest {
 
     @Test
     void longAnswersAreWholeAndInOrder() throws IOException {
-        try (RawConnection client = new RawConnection(server.port())) {
+        try (RawRespConnection client = new RawRespConnection(server.port())) {
             setKeys(client);
             client.send(all("MGET", KEYS + 1, i -> "key" + i) + all("EXISTS", KEYS + 1, i -> "key" + i) + "KEYS *\r\n"
                     + "SET key0 other\r\nGET key0\r\n");
@@ -155,7 +155,7 @@ class LongCommandsTest {
     @Test
     void manyEventsAreAcknowledgedAndRemoved() throws IOException {
         int events = 10_000;
-        try (RawConnection client = new RawConnection(server.port())) {
+        try (RawRespConnection client = new RawRespConnection(server.port())) {
             for (int i = 1; i <= events; i++) {
                 client.send("XADD room 1-" + i + " field value\r\n");
                 assertThat(client.reply()).startsWith("$");
@@ -177,7 +177,7 @@ class LongCommandsTest {
     void whatARefusedCommandHasGatheredIsLetGo() throws IOException {
         int keys = 2_000;
         String value = "x".repeat(1_000);
-        try (RawConnection client = new RawConnection(server.port())) {
+        try (RawRespConnection client = new RawRespConnection(server.port())) {
             client.send(all("MSET", 2 * keys, i -> i % 2 == 0 ? "key" + i / 2 : value));
             assertThat(client.reply()).isEqualTo("+OK\r\n");
             String refused = all("MGET", keys + 1, i -> i < keys ? "key" + i : "k".repeat(70_000));
@@ -203,12 +203,12 @@ class LongCommandsTest {
     @Test
     void asManyMessagesAreReceivedAsAreAskedFor() throws IOException {
         int messages = 20_000;
-        try (RawConnection client = new RawConnection(server.port())) {
+        try (RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("QCREATE", "jobs")).isEqualTo("+OK\r\n");
             assertThat(client.call("QRECEIVE", "jobs", "me", "COUNT", "100000")).isEqualTo("*-1\r\n");
             for (int i = 0; i < messages; i += 1000) {
                 client.send(
-                        RawConnection.encode(List.of("QPUBLISH", "jobs", "job")).repeat(1000));
+                        RawRespConnection.encode(List.of("QPUBLISH", "jobs", "job")).repeat(1000));
                 for (int j = 0; j < 1000; j++) {
                     assertThat(client.reply()).startsWith("$");
                 }

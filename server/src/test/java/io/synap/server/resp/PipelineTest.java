@@ -24,7 +24,7 @@ class PipelineTest {
         SplittableRandom random = new SplittableRandom(seed);
         Map<String, String> model = new HashMap<>();
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             for (int round = 0; round < ROUNDS; round++) {
                 StringBuilder requests = new StringBuilder();
                 StringBuilder replies = new StringBuilder();
@@ -45,12 +45,12 @@ class PipelineTest {
         switch (random.nextInt(11)) {
             case 0, 1, 2 -> {
                 String value = "v".repeat(random.nextInt(50) == 0 ? 20_000 : random.nextInt(200));
-                requests.append(RawConnection.encode(List.of("SET", key, value)));
+                requests.append(RawRespConnection.encode(List.of("SET", key, value)));
                 model.put(key, value);
                 replies.append("+OK\r\n");
             }
             case 3 -> {
-                requests.append(RawConnection.encode(List.of("DEL", key)));
+                requests.append(RawRespConnection.encode(List.of("DEL", key)));
                 replies.append(model.remove(key) == null ? ":0\r\n" : ":1\r\n");
             }
             case 4 -> {
@@ -58,21 +58,21 @@ class PipelineTest {
                 replies.append(bulk(model.get(key)));
             }
             case 5 -> {
-                requests.append(RawConnection.encode(List.of("SET", key, "timed", "EX", "1000")));
+                requests.append(RawRespConnection.encode(List.of("SET", key, "timed", "EX", "1000")));
                 model.put(key, "timed");
                 replies.append("+OK\r\n");
             }
             case 6 -> {
                 int times = random.nextInt(1, 20);
-                requests.append(RawConnection.encode(List.of(("exists" + (" " + key).repeat(times)).split(" "))));
+                requests.append(RawRespConnection.encode(List.of(("exists" + (" " + key).repeat(times)).split(" "))));
                 replies.append(':').append(model.containsKey(key) ? times : 0).append("\r\n");
             }
             case 7 -> {
-                requests.append(RawConnection.encode(List.of("STRLEN")));
+                requests.append(RawRespConnection.encode(List.of("STRLEN")));
                 replies.append("-ERR wrong number of arguments for 'strlen' command\r\n");
             }
             default -> {
-                requests.append(RawConnection.encode(List.of("GET", key)));
+                requests.append(RawRespConnection.encode(List.of("GET", key)));
                 replies.append(bulk(model.get(key)));
             }
         }

@@ -19,12 +19,12 @@ class PubSubTranscriptTest {
         server.close();
     }
 
-    private RawConnection connect() throws IOException {
-        return new RawConnection(server.port());
+    private RawRespConnection connect() throws IOException {
+        return new RawRespConnection(server.port());
     }
 
-    private RawConnection connectResp3() throws IOException {
-        RawConnection client = connect();
+    private RawRespConnection connectResp3() throws IOException {
+        RawRespConnection client = connect();
         client.call("HELLO", "3");
         return client;
     }
@@ -36,10 +36,10 @@ class PubSubTranscriptTest {
 
     @Test
     void whatIsPublishedArrivesOnEveryLoop() throws IOException {
-        try (RawConnection publisher = connect();
-                RawConnection one = connect();
-                RawConnection two = connect();
-                RawConnection three = connectResp3()) {
+        try (RawRespConnection publisher = connect();
+                RawRespConnection one = connect();
+                RawRespConnection two = connect();
+                RawRespConnection three = connectResp3()) {
             assertThat(one.call("SUBSCRIBE", "news")).isEqualTo("*3\r\n$9\r\nsubscribe\r\n$4\r\nnews\r\n:1\r\n");
             two.call("PSUBSCRIBE", "n?ws");
             assertThat(three.call("SUBSCRIBE", "news")).isEqualTo(">3\r\n$9\r\nsubscribe\r\n$4\r\nnews\r\n:1\r\n");
@@ -61,7 +61,7 @@ class PubSubTranscriptTest {
 
     @Test
     void aSubscriberOfResp2IsRefusedMostCommands() throws IOException {
-        try (RawConnection client = connect()) {
+        try (RawRespConnection client = connect()) {
             client.call("SUBSCRIBE", "a");
             assertThat(client.call("CLIENT", "LIST"))
                     .isEqualTo("-ERR Can't execute 'client|list': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT"
@@ -75,9 +75,9 @@ class PubSubTranscriptTest {
 
     @Test
     void resetLeavesEverything() throws IOException {
-        try (RawConnection client = connect();
-                RawConnection other = connect()) {
-            client.send(RawConnection.encode(List.of("SUBSCRIBE", "a", "b")));
+        try (RawRespConnection client = connect();
+                RawRespConnection other = connect()) {
+            client.send(RawRespConnection.encode(List.of("SUBSCRIBE", "a", "b")));
             client.reply();
             client.reply();
             client.call("PSUBSCRIBE", "*");
@@ -92,10 +92,10 @@ class PubSubTranscriptTest {
 
     @Test
     void whoIsGoneIsForgotten() throws Exception {
-        try (RawConnection client = connect()) {
+        try (RawRespConnection client = connect()) {
             client.call("SUBSCRIBE", "a");
         }
-        try (RawConnection other = connect()) {
+        try (RawRespConnection other = connect()) {
             while (!other.call("PUBLISH", "a", "1").equals(published(0))) {
                 Thread.onSpinWait();
             }
@@ -105,10 +105,10 @@ class PubSubTranscriptTest {
 
     @Test
     void messagesComeWhileACommandWaits() throws IOException {
-        try (RawConnection client = connectResp3();
-                RawConnection other = connect()) {
+        try (RawRespConnection client = connectResp3();
+                RawRespConnection other = connect()) {
             client.call("SUBSCRIBE", "a");
-            client.send(RawConnection.encode(List.of("XREAD", "BLOCK", "0", "STREAMS", "room", "$")));
+            client.send(RawRespConnection.encode(List.of("XREAD", "BLOCK", "0", "STREAMS", "room", "$")));
             while (!other.call("CLIENT", "LIST", "TYPE", "pubsub").contains("flags=Pb")) {
                 Thread.onSpinWait();
             }
@@ -124,8 +124,8 @@ class PubSubTranscriptTest {
         server.close();
         server = RespTestServer.start(settings -> RespTestServer.withPushes(settings, 1 << 20));
         String payload = "x".repeat(100_000);
-        try (RawConnection slow = new RawConnection(server.port(), 16 * 1024);
-                RawConnection publisher = connect()) {
+        try (RawRespConnection slow = new RawRespConnection(server.port(), 16 * 1024);
+                RawRespConnection publisher = connect()) {
             slow.call("SUBSCRIBE", "a");
             int published = 0;
             while (publisher.call("PUBLISH", "a", payload).equals(published(1))) {
@@ -139,8 +139,8 @@ class PubSubTranscriptTest {
 
     @Test
     void manySubscriptionsOfOneConnectionAreFine() throws IOException {
-        try (RawConnection client = connect();
-                RawConnection other = connect()) {
+        try (RawRespConnection client = connect();
+                RawRespConnection other = connect()) {
             StringBuilder subscribe = new StringBuilder("*10001\r\n$9\r\nSUBSCRIBE\r\n");
             for (int i = 0; i < 10_000; i++) {
                 subscribe.append(bulk("channel:" + i));
@@ -155,10 +155,10 @@ class PubSubTranscriptTest {
     }
 
     @Test
-    void limitsAreToldAndWhatWasDoneBeforeStands() throws IOException {
-        try (RawConnection client = connect()) {
+    void limitsAreReportedAndWhatWasDoneBeforeStands() throws IOException {
+        try (RawRespConnection client = connect()) {
             String tooLong = "x".repeat(1025);
-            client.send(RawConnection.encode(List.of("SUBSCRIBE", "a", tooLong)));
+            client.send(RawRespConnection.encode(List.of("SUBSCRIBE", "a", tooLong)));
             assertThat(client.reply()).isEqualTo("*3\r\n$9\r\nsubscribe\r\n$1\r\na\r\n:1\r\n");
             assertThat(client.reply()).startsWith("-ERR channel or pattern exceeds");
             client.call("RESET");

@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class QueueTranscriptTest {
     private RespTestServer server;
-    private RawConnection client;
+    private RawRespConnection client;
 
     @BeforeEach
     void start() throws IOException {
         server = RespTestServer.start();
-        client = new RawConnection(server.port());
+        client = new RawRespConnection(server.port());
     }
 
     @AfterEach
@@ -36,7 +36,7 @@ class QueueTranscriptTest {
         talk(client, script);
     }
 
-    private static void talk(RawConnection connection, String script) throws IOException {
+    private static void talk(RawRespConnection connection, String script) throws IOException {
         List<String> wrong = new ArrayList<>();
         for (String line : script.strip().split("\n", -1)) {
             int arrow = line.indexOf("->");
@@ -283,8 +283,8 @@ class QueueTranscriptTest {
     @Test
     void whoWaitsGetsWhatIsPublishedAndTheFirstIsServedFirst() throws IOException {
         client.call("QCREATE", "q");
-        try (RawConnection first = new RawConnection(server.port());
-                RawConnection second = new RawConnection(server.port())) {
+        try (RawRespConnection first = new RawRespConnection(server.port());
+                RawRespConnection second = new RawRespConnection(server.port())) {
             first.send("QRECEIVE q c1 WAIT 30000\r\n");
             awaitBlocked(1);
             second.send("QRECEIVE q c2 WAIT 30000\r\n");
@@ -305,7 +305,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void whoWaitsInVainIsToldSo() throws IOException {
+    void blockedReceiveTimesOut() throws IOException {
         client.call("QCREATE", "q");
         assertThat(client.call("QRECEIVE", "q", "c", "WAIT", "20")).isEqualTo("*-1\r\n");
         assertThat(client.call("QRECEIVE", "q", "c", "WAIT", "-1")).isEqualTo("-ERR timeout is negative\r\n");

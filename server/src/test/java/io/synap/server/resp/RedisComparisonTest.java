@@ -70,7 +70,7 @@ class RedisComparisonTest {
         assumeRedis();
         try (RespTestServer server = RespTestServer.start()) {
             for (int version = 2; version <= 3; version++) {
-                compare(server, version, RandomStreams.session(new SplittableRandom(SEED + version)));
+                compare(server, version, StreamCommandGenerator.session(new SplittableRandom(SEED + version)));
             }
         }
     }
@@ -78,11 +78,11 @@ class RedisComparisonTest {
     @Test
     void everyMessageOfARandomSessionIsTheSame() throws IOException {
         assumeRedis();
-        List<RandomPubSub.Step> script = RandomPubSub.script(new SplittableRandom(SEED), 2000);
+        List<PubSubCommandGenerator.Step> script = PubSubCommandGenerator.script(new SplittableRandom(SEED), 2000);
         try (RespTestServer server = RespTestServer.onOneLoop()) {
-            assertThat(RandomPubSub.play(server.port(), script))
+            assertThat(PubSubCommandGenerator.play(server.port(), script))
                     .as("seed %d", SEED)
-                    .isEqualTo(RandomPubSub.play(redisPort, script));
+                    .isEqualTo(PubSubCommandGenerator.play(redisPort, script));
         }
     }
 
@@ -100,14 +100,14 @@ class RedisComparisonTest {
     void slowCommandsAreKeptTheSame() throws IOException {
         assumeRedis();
         try (RespTestServer server = RespTestServer.start();
-                RawConnection ours = new RawConnection(server.port());
-                RawConnection theirs = new RawConnection(redisPort)) {
+                RawRespConnection ours = new RawRespConnection(server.port());
+                RawRespConnection theirs = new RawRespConnection(redisPort)) {
             assertThat(slowLog(ours)).isEqualTo(slowLog(theirs));
         }
     }
 
     /** What is kept of some commands, without what differs: ids, times, durations, addresses. */
-    private static String slowLog(RawConnection client) throws IOException {
+    private static String slowLog(RawRespConnection client) throws IOException {
         client.call("CONFIG", "SET", "slowlog-log-slower-than", "0");
         client.call("SLOWLOG", "RESET");
         client.call("CLIENT", "SETNAME", "me");
@@ -153,15 +153,15 @@ class RedisComparisonTest {
     }
 
     private static String untilClosed(int port, String bytes) throws IOException {
-        try (RawConnection client = new RawConnection(port)) {
+        try (RawRespConnection client = new RawRespConnection(port)) {
             client.send(bytes);
             return client.untilClosed();
         }
     }
 
     private static void compare(RespTestServer server, int version, List<List<String>> commands) throws IOException {
-        try (RawConnection ours = new RawConnection(server.port());
-                RawConnection theirs = new RawConnection(redisPort)) {
+        try (RawRespConnection ours = new RawRespConnection(server.port());
+                RawRespConnection theirs = new RawRespConnection(redisPort)) {
             hello(ours, theirs, version);
             for (int i = 0; i < commands.size(); i++) {
                 List<String> command = commands.get(i);
@@ -195,7 +195,7 @@ class RedisComparisonTest {
                 .replaceAll("(\\*4\r\n\\$\\d+\r\n\\d+-\\d+\r\n\\$\\d+\r\n[a-z0-9]+\r\n:)\\d+", "$1#");
     }
 
-    private static void hello(RawConnection ours, RawConnection theirs, int version) throws IOException {
+    private static void hello(RawRespConnection ours, RawRespConnection theirs, int version) throws IOException {
         String expected = theirs.call("HELLO", "" + version).replaceFirst("(id\\r\\n):\\d+", "$1");
         String actual = ours.call("HELLO", "" + version).replaceFirst("(id\\r\\n):\\d+", "$1");
         assertThat(actual.replaceFirst("\\$\\d+\r\n7\\.[.\\d]+", ""))

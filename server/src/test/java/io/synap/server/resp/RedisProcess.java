@@ -1,6 +1,6 @@
 package io.synap.server.resp;
 
-import io.synap.server.Ports;
+import io.synap.server.TestPorts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +29,7 @@ final class RedisProcess implements AutoCloseable {
     }
 
     static @Nullable RedisProcess start(String program, List<String> options) throws IOException {
-        int port = Ports.free();
+        int port = TestPorts.free();
         List<String> command = new ArrayList<>(
                 List.of(program, "--port", "" + port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"));
         command.addAll(options);

@@ -1,28 +1,28 @@
 package io.synap.server.resp;
 
-import io.synap.engine.Engine;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.resp.RespLimits;
-import io.synap.replication.log.Journal;
-import io.synap.server.LateMajority;
-import io.synap.server.TestLoops;
-import io.synap.server.account.Accounts;
+import io.synap.replication.log.WriteAheadLog;
+import io.synap.server.DelayedQuorum;
+import io.synap.server.TestEventLoops;
+import io.synap.server.account.AccountAuthenticator;
 import io.synap.server.account.TestAccounts;
-import io.synap.server.call.RedisCommands;
+import io.synap.server.call.RedisCommandBridge;
 import io.synap.server.command.AccessControl;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.RedisConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.node.MemoryBudget;
-import io.synap.server.node.Node;
-import io.synap.server.pubsub.PubSub;
+import io.synap.server.node.DataNode;
+import io.synap.server.pubsub.PubSubService;
 import io.synap.server.pubsub.PubSubLimits;
 import io.synap.server.pubsub.PubSubMeter;
-import io.synap.server.replica.LonePrimary;
+import io.synap.server.replica.StubReplicationAdmin;
 import io.synap.server.replica.ReplicationAdmin;
-import io.synap.server.time.NodeTime;
+import io.synap.server.time.NodeClock;
 import io.synap.server.tls.ListenerTls;
 import io.synap.server.tls.PeerTls;
 import io.synap.server.tracing.RequestSpan;
@@ -49,40 +49,40 @@ public final class RespTestServer implements AutoCloseable {
 
     private static final int VALUE_BYTES_MAX = 16 * 1024 * 1024;
 
-    private final Vertx vertx = TestLoops.start();
-    private final Engine engine;
-    private final LateMajority.@Nullable OfNode majority;
-    private final Node node;
-    private final PubSub pubSub;
+    private final Vertx vertx = TestEventLoops.start();
+    private final StorageEngine engine;
+    private final DelayedQuorum.@Nullable OfNode majority;
+    private final DataNode node;
+    private final PubSubService pubSub;
     private final RespServer server;
     private final int port;
     private final AtomicInteger bufferLimits = new AtomicInteger();
 
     private RespTestServer(
-            long memoryMax, Function<Engine, @Nullable Journal> openLog, UnaryOperator<RespSettings> change) {
-        this(memoryMax, openLog, change, NodeTime.of(Clock.systemUTC()), LateMajority.EVERYWHERE, AccessControl.OPEN);
+            long memoryMax, Function<StorageEngine, @Nullable WriteAheadLog> openLog, UnaryOperator<RespSettings> change) {
+        this(memoryMax, openLog, change, NodeClock.of(Clock.systemUTC()), DelayedQuorum.EVERYWHERE, AccessControl.OPEN);
     }
 
     private RespTestServer(
             long memoryMax,
-            Function<Engine, @Nullable Journal> openLog,
+            Function<StorageEngine, @Nullable WriteAheadLog> openLog,
             UnaryOperator<RespSettings> change,
-            NodeTime time,
+            NodeClock time,
             boolean late,
             AccessControl control) {
-        engine = new Engine(new EngineOptions(7, AccessTracking.LRU, VALUE_BYTES_MAX));
-        Journal own = openLog.apply(engine);
-        majority = own == null && late ? new LateMajority.OfNode(engine) : null;
-        Journal log = majority == null ? own : majority.log();
-        node = new Node(
+        engine = new StorageEngine(new EngineOptions(7, AccessTracking.LRU, VALUE_BYTES_MAX));
+        WriteAheadLog own = openLog.apply(engine);
+        majority = own == null && late ? new DelayedQuorum.OfNode(engine) : null;
+        WriteAheadLog log = majority == null ? own : majority.log();
+        node = new DataNode(
                 engine,
                 log,
                 log != null,
                 new MemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
                 time,
                 new SplittableRandom(1));
-        RespSettings settings = change.apply(RespSettings.defaults("127.0.0.1", 0, TestLoops.count(), VALUE_BYTES_MAX));
-        pubSub = new PubSub(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
+        RespSettings settings = change.apply(RespSettings.defaults("127.0.0.1", 0, TestEventLoops.count(), VALUE_BYTES_MAX));
+        pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
         LiveSettings live = new LiveSettings(SynapConfig.defaults());
         server = new RespServer(
                 vertx,
@@ -94,25 +94,25 @@ public final class RespTestServer implements AutoCloseable {
                 pubSub,
                 new FakeAdmin(live, TestAccounts.of(node)),
                 () -> new FakeMetrics(bufferLimits));
-        live.onChange(changed -> server.change(new RespTuning(
+        live.onChange(changed -> server.change(new RespDynamicSettings(
                 changed.resp().connectionsMax(),
                 TimeUnit.SECONDS.toMillis(changed.resp().idleTimeoutSeconds()),
                 changed.resp().slowlogSlowerThanMicros(),
                 changed.resp().slowlogEntriesMax())));
-        live.onChange(changed -> node.notices().enable(changed.pubsub().notices()));
+        live.onChange(changed -> node.notifications().enable(changed.pubsub().notices()));
         port = join(server.start());
     }
 
     /** The handlers of the Redis protocol, for a server of another transport. */
-    public static RedisCommands.Source commands(Node node, AccessControl control, PubSub pubSub) {
-        RespShared shared = new RespShared(
+    public static RedisCommandBridge.Source commands(DataNode node, AccessControl control, PubSubService pubSub) {
+        RespSharedState shared = new RespSharedState(
                 RespSettings.defaults("127.0.0.1", 0, 1, VALUE_BYTES_MAX),
                 node,
                 control,
                 pubSub,
                 new FakeAdmin(new LiveSettings(SynapConfig.defaults()), TestAccounts.of(node)));
         return (access, loop, bytesMax) ->
-                new LocalCommands(shared, new FakeMetrics(new AtomicInteger()), access, loop, bytesMax);
+                new InProcessRespExecutor(shared, new FakeMetrics(new AtomicInteger()), access, loop, bytesMax);
     }
 
     static RespTestServer start() {
@@ -123,9 +123,9 @@ public final class RespTestServer implements AutoCloseable {
         return new RespTestServer(0, engine -> null, change);
     }
 
-    static RespTestServer by(NodeTime time) {
+    static RespTestServer by(NodeClock time) {
         return new RespTestServer(
-                0, engine -> null, settings -> settings, time, LateMajority.EVERYWHERE, AccessControl.OPEN);
+                0, engine -> null, settings -> settings, time, DelayedQuorum.EVERYWHERE, AccessControl.OPEN);
     }
 
     static RespTestServer with(AccessControl control) {
@@ -133,15 +133,15 @@ public final class RespTestServer implements AutoCloseable {
                 0,
                 engine -> null,
                 settings -> settings,
-                NodeTime.of(Clock.systemUTC()),
-                LateMajority.EVERYWHERE,
+                NodeClock.of(Clock.systemUTC()),
+                DelayedQuorum.EVERYWHERE,
                 control);
     }
 
     /** As a member of a cluster with a late majority. */
     static RespTestServer ofMajority() {
         return new RespTestServer(
-                0, engine -> null, settings -> settings, NodeTime.of(Clock.systemUTC()), true, AccessControl.OPEN);
+                0, engine -> null, settings -> settings, NodeClock.of(Clock.systemUTC()), true, AccessControl.OPEN);
     }
 
     /** With one event loop, so that a published message has arrived when the publisher has its reply. */
@@ -174,17 +174,17 @@ public final class RespTestServer implements AutoCloseable {
     }
 
     /** With a log; every reply waits until it is synced. */
-    static RespTestServer gated(Function<Engine, @Nullable Journal> openLog) {
+    static RespTestServer gated(Function<StorageEngine, @Nullable WriteAheadLog> openLog) {
         return new RespTestServer(0, openLog, settings -> settings);
     }
 
     static RespSettings withLimits(
             RespSettings settings, RespLimits limits, int connectionsMax, long idleMillis, long outputMax) {
-        RespTuning tuning = settings.tuning();
+        RespDynamicSettings tuning = settings.tuning();
         return with(
                 settings,
                 limits,
-                new RespTuning(connectionsMax, idleMillis, tuning.slowMicros(), tuning.slowEntriesMax()),
+                new RespDynamicSettings(connectionsMax, idleMillis, tuning.slowMicros(), tuning.slowEntriesMax()),
                 outputMax,
                 settings.outputStallMillis(),
                 settings.pushBytesMax(),
@@ -216,7 +216,7 @@ public final class RespTestServer implements AutoCloseable {
     private static RespSettings with(
             RespSettings settings,
             RespLimits limits,
-            RespTuning tuning,
+            RespDynamicSettings tuning,
             long outputMax,
             long stallMillis,
             long pushBytesMax,
@@ -249,15 +249,15 @@ public final class RespTestServer implements AutoCloseable {
         return port;
     }
 
-    Node node() {
+    DataNode node() {
         return node;
     }
 
-    LateMajority.OfNode majority() {
+    DelayedQuorum.OfNode majority() {
         return Objects.requireNonNull(majority);
     }
 
-    PubSub pubSub() {
+    PubSubService pubSub() {
         return pubSub;
     }
 
@@ -286,24 +286,24 @@ public final class RespTestServer implements AutoCloseable {
     }
 
     /** The operations of the whole server, with the real settings; snapshots complete at once. */
-    private static final class FakeAdmin implements RespAdmin {
-        private final Accounts accounts;
+    private static final class FakeAdmin implements RespAdminOperations {
+        private final AccountAuthenticator accounts;
         private final RedisConfig names;
         private volatile long lastSnapshotMillis;
 
-        FakeAdmin(LiveSettings live, Accounts accounts) {
+        FakeAdmin(LiveSettings live, AccountAuthenticator accounts) {
             this.accounts = accounts;
             this.names = new RedisConfig(live);
         }
 
         @Override
-        public Accounts accounts() {
+        public AccountAuthenticator accounts() {
             return accounts;
         }
 
         @Override
         public ReplicationAdmin replication() {
-            return new LonePrimary();
+            return new StubReplicationAdmin();
         }
 
         @Override
@@ -339,7 +339,7 @@ public final class RespTestServer implements AutoCloseable {
     }
 
     /** Counts what the tests check. */
-    private record FakeMetrics(AtomicInteger bufferLimits) implements CommandMetrics {
+    private record FakeMetrics(AtomicInteger bufferLimits) implements RespCommandMetrics {
         @Override
         public void done(int commandIndex) {}
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.synap.protocol.resp.RespLimits;
-import io.synap.server.LateMajority;
+import io.synap.server.DelayedQuorum;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -16,17 +16,17 @@ import org.junit.jupiter.api.Timeout;
 class RespTranscriptTest {
     @Test
     void pipelinedRequestsAreAnsweredInOrderHoweverTheyAreCut() throws IOException {
-        String requests = RawConnection.encode(List.of("SET", "a", "hello"))
-                + RawConnection.encode(List.of("get", "a"))
+        String requests = RawRespConnection.encode(List.of("SET", "a", "hello"))
+                + RawRespConnection.encode(List.of("get", "a"))
                 + "PING\r\n"
-                + RawConnection.encode(List.of("INCR", "n"))
-                + RawConnection.encode(List.of("GET", "no"))
-                + RawConnection.encode(List.of("SeT", "b", ""))
+                + RawRespConnection.encode(List.of("INCR", "n"))
+                + RawRespConnection.encode(List.of("GET", "no"))
+                + RawRespConnection.encode(List.of("SeT", "b", ""))
                 + "GET b\r\n";
         String replies = "+OK\r\n$5\r\nhello\r\n+PONG\r\n:1\r\n$-1\r\n+OK\r\n$0\r\n\r\n";
         try (RespTestServer server = RespTestServer.start()) {
             for (int cut = 0; cut < requests.length(); cut++) {
-                try (RawConnection client = new RawConnection(server.port())) {
+                try (RawRespConnection client = new RawRespConnection(server.port())) {
                     client.send(requests.substring(0, cut));
                     client.send(requests.substring(cut));
                     assertThat(client.bytes(replies.length())).as("cut %d", cut).isEqualTo(replies);
@@ -39,7 +39,7 @@ class RespTranscriptTest {
     @Test
     void bytesArrivingOneByOneAreTaken() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             for (char each :
                     "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$5\r\nhello\r\n*2\r\n$3\r\nGET\r\n$1\r\na\r\n".toCharArray()) {
                 client.send(String.valueOf(each));
@@ -52,7 +52,7 @@ class RespTranscriptTest {
     @Test
     void timesNearTheEndOf64BitsAreAnsweredAsByRedis() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             client.send("SET a b PXAT 9223372036854775807\r\n");
             assertThat(client.reply()).isEqualTo("+OK\r\n");
             client.send("PEXPIRETIME a\r\n");
@@ -83,7 +83,7 @@ class RespTranscriptTest {
     void nothingIsExecutedAfterALineOfHttp() throws IOException {
         String refusal = "-ERR Protocol error: this port speaks the Redis protocol, not HTTP or TLS\r\n";
         try (RespTestServer server = RespTestServer.start();
-                RawConnection other = new RawConnection(server.port())) {
+                RawRespConnection other = new RawRespConnection(server.port())) {
             for (String line : List.of(
                     "POST / HTTP/1.1",
                     "post /",
@@ -108,7 +108,7 @@ class RespTranscriptTest {
     @Test
     void linesTypedByHandAreExecuted() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             client.send("SET protocol HTTP/1.1\r\nget protocol\nSET /a b\nGET /a\nSET host: POST\n");
             assertThat(client.reply()).isEqualTo("+OK\r\n");
             assertThat(client.reply()).isEqualTo("$8\r\nHTTP/1.1\r\n");
@@ -122,7 +122,7 @@ class RespTranscriptTest {
     @Test
     void aClientThatStillSendsReadsWhyItWasRefused() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             client.send("*2\r\n$3\r\nGET\r\n$99999999\r\n" + "x".repeat(16 * 1024 * 1024));
             assertThat(client.untilClosed())
                     .isEqualTo("-ERR Protocol error: invalid bulk length (limits.value_bytes_max)\r\n");
@@ -130,7 +130,7 @@ class RespTranscriptTest {
     }
 
     private static void closes(RespTestServer server, String bytes, String answer) throws IOException {
-        try (RawConnection client = new RawConnection(server.port())) {
+        try (RawRespConnection client = new RawRespConnection(server.port())) {
             client.send(bytes);
             assertThat(client.untilClosed()).isEqualTo(answer);
         }
@@ -140,7 +140,7 @@ class RespTranscriptTest {
     @Test
     void zeroBytesAtTheEndOfANameAreNotTheName() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("get\0", "a"))
                     .isEqualTo("-ERR unknown command 'get', with args beginning with: 'a' \r\n");
             assertThat(client.call("ping\0\0"))
@@ -151,7 +151,7 @@ class RespTranscriptTest {
     @Test
     void repliesCanBeTurnedOffAndSkipped() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             client.send("CLIENT REPLY OFF\r\nPING\r\nSET a 1\r\nGET a\r\nfoo\r\nCLIENT REPLY ON\r\nGET a\r\n");
             assertThat(client.reply()).isEqualTo("+OK\r\n");
             assertThat(client.reply()).isEqualTo("$1\r\n1\r\n");
@@ -165,7 +165,7 @@ class RespTranscriptTest {
     @Test
     void conditionOnAVersionIsOurOwn() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("SET", "a", "1", "IFVERSION", "0")).isEqualTo("+OK\r\n");
             assertThat(client.call("SET", "a", "2", "IFVERSION", "0"))
                     .isEqualTo("-VERSIONMISMATCH the key has another version\r\n");
@@ -176,7 +176,7 @@ class RespTranscriptTest {
     @Test
     void keysAndValuesBeyondTheirLimitsAreRefused() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             String longest = "k".repeat(65_535);
             assertThat(client.call("SET", longest, "1")).isEqualTo("+OK\r\n");
             assertThat(client.call("GET", longest)).isEqualTo("$1\r\n1\r\n");
@@ -191,7 +191,7 @@ class RespTranscriptTest {
     @Test
     void valuesOfEverySizeComeBackAsTheyWere() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             for (int size : new int[] {0, 1, 63, 16_383, 16_384, 16_385, 65_536, 100_000, 1_000_000, 10_000_000}) {
                 String value = pattern(size);
                 assertThat(client.call("SET", "v", value)).isEqualTo("+OK\r\n");
@@ -227,7 +227,7 @@ class RespTranscriptTest {
     @Test
     void memoryLimitRefusesWritesAndCopies() throws IOException {
         try (RespTestServer server = RespTestServer.withMemory(300_000);
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("SET", "a", "x".repeat(200_000))).isEqualTo("+OK\r\n");
             String refused = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
             assertThat(client.call("SET", "b", "x".repeat(200_000))).isEqualTo(refused);
@@ -241,11 +241,11 @@ class RespTranscriptTest {
     void connectionsBeyondTheLimitAreTurnedAway() throws IOException {
         try (RespTestServer server =
                         RespTestServer.start(s -> RespTestServer.withLimits(s, s.limits(), 2, 0, s.outputBytesMax()));
-                RawConnection one = new RawConnection(server.port());
-                RawConnection two = new RawConnection(server.port())) {
+                RawRespConnection one = new RawRespConnection(server.port());
+                RawRespConnection two = new RawRespConnection(server.port())) {
             assertThat(one.call("PING")).isEqualTo("+PONG\r\n");
             assertThat(two.call("PING")).isEqualTo("+PONG\r\n");
-            try (RawConnection three = new RawConnection(server.port())) {
+            try (RawRespConnection three = new RawRespConnection(server.port())) {
                 assertThat(three.untilClosed()).isEqualTo("-ERR max number of clients reached\r\n");
             }
             assertThat(one.call("INFO", "stats")).contains("rejected_connections:1\r\n");
@@ -256,7 +256,7 @@ class RespTranscriptTest {
     void silentConnectionsAreClosed() throws IOException {
         try (RespTestServer server = RespTestServer.start(
                         s -> RespTestServer.withLimits(s, s.limits(), 10, 300, s.outputBytesMax()));
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.untilClosed()).isEmpty();
         }
     }
@@ -265,8 +265,8 @@ class RespTranscriptTest {
     void aReplyBeyondTheOutputLimitIsRefused() throws IOException {
         try (RespTestServer server =
                         RespTestServer.start(s -> RespTestServer.withLimits(s, s.limits(), 10, 0, 200_000));
-                RawConnection other = new RawConnection(server.port());
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection other = new RawRespConnection(server.port());
+                RawRespConnection client = new RawRespConnection(server.port())) {
             for (int i = 0; i < 100; i++) {
                 assertThat(client.call("SET", "k" + i, "x".repeat(10_000))).isEqualTo("+OK\r\n");
             }
@@ -286,15 +286,15 @@ class RespTranscriptTest {
         RespLimits limits = RespLimits.forValues(16 * 1024 * 1024);
         try (RespTestServer server =
                 RespTestServer.start(s -> RespTestServer.withLimits(s, limits, 100, 0, s.outputBytesMax()))) {
-            RawConnection[] clients = new RawConnection[50];
+            RawRespConnection[] clients = new RawRespConnection[50];
             for (int i = 0; i < clients.length; i++) {
-                clients[i] = new RawConnection(server.port());
+                clients[i] = new RawRespConnection(server.port());
                 clients[i].send("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$16000000\r\nabc");
             }
-            try (RawConnection other = new RawConnection(server.port())) {
+            try (RawRespConnection other = new RawRespConnection(server.port())) {
                 assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
             }
-            for (RawConnection each : clients) {
+            for (RawRespConnection each : clients) {
                 each.close();
             }
         }
@@ -303,10 +303,10 @@ class RespTranscriptTest {
     @Test
     void keysAreReturnedOnceEachWhileOthersGoOn() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             StringBuilder sets = new StringBuilder();
             for (int i = 0; i < 30_000; i++) {
-                sets.append(RawConnection.encode(List.of("SET", "key:" + i, "v")));
+                sets.append(RawRespConnection.encode(List.of("SET", "key:" + i, "v")));
             }
             client.send(sets.toString());
             for (int i = 0; i < 30_000; i++) {
@@ -326,9 +326,9 @@ class RespTranscriptTest {
     }
 
     @Test
-    void administrationIsPassedOn() throws IOException {
+    void adminCommandsAreDelegated() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("CONFIG", "GET", "TIME*")).isEqualTo("*2\r\n$7\r\ntimeout\r\n$1\r\n0\r\n");
             assertThat(client.call("CONFIG", "SET", "timeout", "5")).isEqualTo("+OK\r\n");
             assertThat(client.call("SAVE")).isEqualTo("+OK\r\n");
@@ -353,7 +353,7 @@ class RespTranscriptTest {
     @Test
     void settingsChangeAllOrNoneAndTheErrorIsSaidOnce() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("CONFIG", "SET", "timeout", "5", "loglevel", "shout"))
                     .isEqualTo("-ERR CONFIG SET failed (possibly related to argument 'loglevel') - argument(s) must be"
                             + " one of the following: nothing, warning, notice, verbose, debug\r\n");
@@ -366,9 +366,9 @@ class RespTranscriptTest {
 
     @Test
     void withoutALogNobodyCanWaitForIt() throws IOException {
-        assumeFalse(LateMajority.EVERYWHERE, "with a late majority every server has a log");
+        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority every server has a log");
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("WAITAOF", "1", "0", "0"))
                     .isEqualTo("-ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.\r\n");
         }

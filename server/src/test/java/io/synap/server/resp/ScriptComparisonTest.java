@@ -27,7 +27,7 @@ class ScriptComparisonTest {
                     .forEach(line -> commands.add(List.of("EVAL", line, "2", "a", "b", "x", "12")));
         }
         SoftAssertions all = new SoftAssertions();
-        try (Peers peers = Peers.redis(version)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
             for (List<String> each : commands) {
                 String[] command = each.toArray(String[]::new);
                 all.assertThat(peers.ours().call(command))
@@ -40,7 +40,7 @@ class ScriptComparisonTest {
 
     @Test
     void dumpedLibrariesAreRestoredByTheOtherServer() throws IOException {
-        try (Peers peers = Peers.redis(2)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             peers.same(
                     "FUNCTION",
                     "LOAD",

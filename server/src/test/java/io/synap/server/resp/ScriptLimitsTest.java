@@ -27,8 +27,8 @@ class ScriptLimitsTest {
     /** Each collection only halves a stack that an earlier script has made large. */
     private static final String COLLECT = "for i = 1, 16 do collectgarbage() end ";
 
-    private final RawConnection client = new RawConnection(SERVER.port());
-    private final RawConnection other = new RawConnection(SERVER.port());
+    private final RawRespConnection client = new RawRespConnection(SERVER.port());
+    private final RawRespConnection other = new RawRespConnection(SERVER.port());
 
     ScriptLimitsTest() throws IOException {}
 
@@ -58,7 +58,7 @@ class ScriptLimitsTest {
     }
 
     private void start(String... command) throws IOException {
-        client.send(RawConnection.encode(List.of(command)));
+        client.send(RawRespConnection.encode(List.of(command)));
     }
 
     private void awaitReply(String prefix, String... command) {
@@ -183,12 +183,12 @@ class ScriptLimitsTest {
     @Test
     void pipelinedScriptsHaveTheirOwnArgumentsAlsoIfTheLastIsIncomplete() throws IOException {
         String script = "return (KEYS[1] or '-') .. (ARGV[1] or '-')";
-        String last = RawConnection.encode(List.of("eval", script, "1", "e", "5"));
-        client.send(RawConnection.encode(List.of("EVAL", script, "1", "a", "1"))
-                + RawConnection.encode(List.of("EVAL", script, "1", "b", "2"))
-                + RawConnection.encode(List.of("EVAL", script, "0", "3"))
-                + RawConnection.encode(List.of("EVAL", script, "0"))
-                + RawConnection.encode(List.of("EVAL", script, "1", "d"))
+        String last = RawRespConnection.encode(List.of("eval", script, "1", "e", "5"));
+        client.send(RawRespConnection.encode(List.of("EVAL", script, "1", "a", "1"))
+                + RawRespConnection.encode(List.of("EVAL", script, "1", "b", "2"))
+                + RawRespConnection.encode(List.of("EVAL", script, "0", "3"))
+                + RawRespConnection.encode(List.of("EVAL", script, "0"))
+                + RawRespConnection.encode(List.of("EVAL", script, "1", "d"))
                 + last.substring(0, last.length() - 10));
         for (String expected : List.of("a1", "b2", "-3", "--", "d-")) {
             assertThat(client.reply()).isEqualTo("$2\r\n" + expected + "\r\n");
@@ -241,8 +241,8 @@ class ScriptLimitsTest {
         Eventually.until(() -> SERVER.node().engine().keyCount() == 1);
         awaitReply("-UNKILLABLE", "SCRIPT", "KILL");
         assertThat(other.call("SET", OTHER_KEY, "1")).isEqualTo("+OK\r\n");
-        try (RawConnection reader = new RawConnection(SERVER.port())) {
-            reader.send(RawConnection.encode(List.of("GET", KEY)));
+        try (RawRespConnection reader = new RawRespConnection(SERVER.port())) {
+            reader.send(RawRespConnection.encode(List.of("GET", KEY)));
             other.call("SUBSCRIBE", "go");
             assertThat(client.reply()).isEqualTo(":2\r\n");
             assertThat(reader.reply()).isEqualTo("$1\r\n2\r\n");
@@ -264,9 +264,9 @@ class ScriptLimitsTest {
         assertThat(client.call("FCALL", "once", "1", KEY)).isEqualTo(":1\r\n");
         start("FCALL", "once", "1", KEY, "continue");
         Eventually.holds(() -> other.call("FUNCTION", "STATS").contains("duration_ms"));
-        try (RawConnection second = new RawConnection(SERVER.port())) {
+        try (RawRespConnection second = new RawRespConnection(SERVER.port())) {
             // It must not write to one key and then find the other held.
-            second.send(RawConnection.encode(
+            second.send(RawRespConnection.encode(
                     List.of("EVAL", "return {redis.call('incr', 'b'), redis.call('incr', 'a')}", "0")));
             assertThat(other.call("SCRIPT", "LOAD", "return 'meanwhile'")).startsWith("$40");
             other.call("SUBSCRIBE", "continue");

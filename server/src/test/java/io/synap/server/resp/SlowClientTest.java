@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.synap.server.Eventually;
-import io.synap.server.node.RequestMemory;
+import io.synap.server.node.RequestHeapBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,9 +37,9 @@ class SlowClientTest {
         String value = "v".repeat(1_000);
         int requests = 15_000;
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port(), 64 * 1024)) {
+                RawRespConnection client = new RawRespConnection(server.port(), 64 * 1024)) {
             assertThat(client.call("SET", key, value)).isEqualTo("+OK\r\n");
-            client.send(RawConnection.encode(List.of("GET", key)).repeat(requests));
+            client.send(RawRespConnection.encode(List.of("GET", key)).repeat(requests));
             String reply = "$1000\r\n" + value + "\r\n";
             for (int i = 0; i < requests; i++) {
                 assertThat(client.reply()).isEqualTo(reply);
@@ -53,10 +53,10 @@ class SlowClientTest {
         String value = "v".repeat(1_000);
         int requests = 7_500;
         try (RespTestServer server = RespTestServer.waitingAt(8_000_000);
-                RawConnection client = new RawConnection(server.port(), 4 * 1024)) {
+                RawRespConnection client = new RawRespConnection(server.port(), 4 * 1024)) {
             assertThat(client.call("SET", "k", value)).isEqualTo("+OK\r\n");
             client.send("GET k\r\n".repeat(requests)
-                    + RawConnection.encode(List.of("SET", "large", "x".repeat(2 * VALUE_BYTES))));
+                    + RawRespConnection.encode(List.of("SET", "large", "x".repeat(2 * VALUE_BYTES))));
             String reply = "$1000\r\n" + value + "\r\n";
             for (int i = 0; i < requests; i++) {
                 assertThat(client.reply()).isEqualTo(reply);
@@ -69,11 +69,11 @@ class SlowClientTest {
     void whatWasHandedOutInPartIsNotRefused() throws Exception {
         int messages = 20_000;
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 1_024));
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("QCREATE", "jobs")).isEqualTo("+OK\r\n");
             for (int i = 0; i < messages; i += 100) {
                 client.send(
-                        RawConnection.encode(List.of("QPUBLISH", "jobs", "job")).repeat(100));
+                        RawRespConnection.encode(List.of("QPUBLISH", "jobs", "job")).repeat(100));
                 for (int j = 0; j < 100; j++) {
                     assertThat(client.reply()).startsWith("$");
                 }
@@ -88,19 +88,19 @@ class SlowClientTest {
     void manyClientsThatDoNotReadLeaveBuffersForOthers() throws Exception {
         int clients = 150;
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 8L * 1024 * 1024));
-                RawConnection other = new RawConnection(server.port())) {
+                RawRespConnection other = new RawRespConnection(server.port())) {
             assertThat(other.call("SET", "a", "v".repeat(10_000))).isEqualTo("+OK\r\n");
             long before = bufferBytes();
-            List<RawConnection> slow = new ArrayList<>();
+            List<RawRespConnection> slow = new ArrayList<>();
             for (int i = 0; i < clients; i++) {
-                RawConnection each = new RawConnection(server.port(), 4 * 1024);
+                RawRespConnection each = new RawRespConnection(server.port(), 4 * 1024);
                 each.send("GET a\r\n".repeat(2_000));
                 slow.add(each);
                 assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
             }
             assertThat(bufferBytes() - before).isLessThan(64L * 1024 * 1024);
             assertThat(other.call("STRLEN", "a")).isEqualTo(":10000\r\n");
-            for (RawConnection each : slow) {
+            for (RawRespConnection each : slow) {
                 each.close();
             }
             awaitBuffersAtMost(other, 0);
@@ -111,8 +111,8 @@ class SlowClientTest {
     void aClientThatTakesNothingIsClosedAfterAWhile() throws Exception {
         try (RespTestServer server =
                         RespTestServer.start(s -> RespTestServer.withBuffers(s, 500, s.buffersBytesMax()));
-                RawConnection other = new RawConnection(server.port());
-                RawConnection slow = new RawConnection(server.port(), 4 * 1024)) {
+                RawRespConnection other = new RawRespConnection(server.port());
+                RawRespConnection slow = new RawRespConnection(server.port(), 4 * 1024)) {
             assertThat(other.call("SET", "a", "v".repeat(10_000))).isEqualTo("+OK\r\n");
             slow.send("GET a\r\n".repeat(2_000));
             Eventually.holds(() -> {
@@ -127,15 +127,15 @@ class SlowClientTest {
     @Test
     void whatManySmallArgumentsTakeOnTheHeapIsCounted() throws Exception {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection other = new RawConnection(server.port())) {
-            long before = RequestMemory.OF_PROCESS.taken();
-            try (RawConnection sending = new RawConnection(server.port())) {
+                RawRespConnection other = new RawRespConnection(server.port())) {
+            long before = RequestHeapBudget.OF_PROCESS.taken();
+            try (RawRespConnection sending = new RawRespConnection(server.port())) {
                 sending.send("*500002\r\n" + "$0\r\n\r\n".repeat(500_000));
-                while (RequestMemory.OF_PROCESS.taken() - before < 500_000 * 8L) {
+                while (RequestHeapBudget.OF_PROCESS.taken() - before < 500_000 * 8L) {
                     assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
                 }
             }
-            while (RequestMemory.OF_PROCESS.taken() > before) {
+            while (RequestHeapBudget.OF_PROCESS.taken() > before) {
                 assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
             }
         }
@@ -144,17 +144,17 @@ class SlowClientTest {
     @Test
     void requestsThatOnlyClaimToBeLargeTakeFewBuffers() throws Exception {
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 8L * 1024 * 1024));
-                RawConnection other = new RawConnection(server.port())) {
+                RawRespConnection other = new RawRespConnection(server.port())) {
             long before = bufferBytes();
-            List<RawConnection> claiming = new ArrayList<>();
+            List<RawRespConnection> claiming = new ArrayList<>();
             for (int i = 0; i < 200; i++) {
-                RawConnection each = new RawConnection(server.port());
+                RawRespConnection each = new RawRespConnection(server.port());
                 each.send("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$16000000\r\nabc");
                 claiming.add(each);
                 assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
             }
             assertThat(bufferBytes() - before).isLessThan(32L * 1024 * 1024);
-            for (RawConnection each : claiming) {
+            for (RawRespConnection each : claiming) {
                 each.close();
             }
             awaitBuffersAtMost(other, 0);
@@ -165,10 +165,10 @@ class SlowClientTest {
     void unfinishedRequestsDoNotKeepBuffersShortForEver() throws Exception {
         long buffers = 4L * 1024 * 1024;
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 500, buffers));
-                RawConnection other = new RawConnection(server.port())) {
-            List<RawConnection> unfinished = new ArrayList<>();
+                RawRespConnection other = new RawRespConnection(server.port())) {
+            List<RawRespConnection> unfinished = new ArrayList<>();
             for (int i = 0; i < 12; i++) {
-                RawConnection each = new RawConnection(server.port());
+                RawRespConnection each = new RawRespConnection(server.port());
                 each.send("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$250000\r\n" + "v".repeat(200_000));
                 unfinished.add(each);
             }
@@ -177,7 +177,7 @@ class SlowClientTest {
                 return server.bufferLimitsExceeded() > 0;
             });
             awaitBuffersAtMost(other, buffers / 2);
-            for (RawConnection each : unfinished) {
+            for (RawRespConnection each : unfinished) {
                 each.close();
             }
         }
@@ -186,13 +186,13 @@ class SlowClientTest {
     @Test
     void whatKeysGathersIsCountedBeforeItIsSent() throws Exception {
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 1024 * 1024));
-                RawConnection client = new RawConnection(server.port());
-                RawConnection other = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port());
+                RawRespConnection other = new RawRespConnection(server.port())) {
             String filler = "k".repeat(1_000);
             for (int i = 0; i < 20; i++) {
                 StringBuilder sets = new StringBuilder();
                 for (int j = 0; j < 1_000; j++) {
-                    sets.append(RawConnection.encode(List.of("SET", filler + (i * 1_000 + j), "")));
+                    sets.append(RawRespConnection.encode(List.of("SET", filler + (i * 1_000 + j), "")));
                 }
                 other.send(sets.toString());
                 for (int j = 0; j < 1_000; j++) {
@@ -209,7 +209,7 @@ class SlowClientTest {
     }
 
     /** Asks until buffers hold no more; the test's timeout bounds it. */
-    private static void awaitBuffersAtMost(RawConnection other, long bytesMax) throws IOException {
+    private static void awaitBuffersAtMost(RawRespConnection other, long bytesMax) throws IOException {
         long held = Long.MAX_VALUE;
         while (held > bytesMax) {
             held = other.call("INFO", "memory")
@@ -223,8 +223,8 @@ class SlowClientTest {
 
     private static void unreadValues(String value) throws Exception {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection slow = new RawConnection(server.port());
-                RawConnection other = new RawConnection(server.port())) {
+                RawRespConnection slow = new RawRespConnection(server.port());
+                RawRespConnection other = new RawRespConnection(server.port())) {
             assertThat(other.call("SET", "big", value)).isEqualTo("+OK\r\n");
             long before = bufferBytes();
             int requests = value.length() > 1_000_000 ? REQUESTS / 10 : REQUESTS * 20;
@@ -249,7 +249,7 @@ class SlowClientTest {
         }
     }
 
-    private static void sendGets(RawConnection slow, int requests) {
+    private static void sendGets(RawRespConnection slow, int requests) {
         try {
             for (int i = 0; i < requests; i++) {
                 slow.send("GET big\r\n");

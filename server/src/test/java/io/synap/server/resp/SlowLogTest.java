@@ -12,17 +12,17 @@ import org.junit.jupiter.api.Timeout;
 /** SLOWLOG keeps what took long: bounded, in part, and without secrets. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class SlowLogTest {
-    private static void configure(RawConnection client, String name, int value) throws IOException {
+    private static void configure(RawRespConnection client, String name, int value) throws IOException {
         assertThat(client.call("CONFIG", "SET", name, "" + value)).isEqualTo("+OK\r\n");
     }
 
     @Test
     void atZeroEveryCommandIsKeptByItself() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             configure(client, "slowlog-log-slower-than", 0);
             assertThat(client.call("SLOWLOG", "RESET")).isEqualTo("+OK\r\n");
-            client.send(RawConnection.encode(List.of("SET", "a", "1")) + RawConnection.encode(List.of("GET", "a")));
+            client.send(RawRespConnection.encode(List.of("SET", "a", "1")) + RawRespConnection.encode(List.of("GET", "a")));
             assertThat(client.reply() + client.reply()).isEqualTo("+OK\r\n$1\r\n1\r\n");
             assertThat(client.call("KEYS", "*")).isEqualTo("*1\r\n$1\r\na\r\n");
             configure(client, "slowlog-log-slower-than", -1);
@@ -40,7 +40,7 @@ class SlowLogTest {
     @Test
     void onlySoManyAreKeptAndOnlyInPart() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             configure(client, "slowlog-max-len", 3);
             configure(client, "slowlog-log-slower-than", 0);
             for (int i = 0; i < 10; i++) {
@@ -60,11 +60,11 @@ class SlowLogTest {
     @Test
     void passwordsAreNotKept() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             configure(client, "slowlog-log-slower-than", 0);
             client.call("AUTH", "default", "hunter2");
             client.call("HELLO", "2", "AUTH", "default", "hunter2");
-            client.call("REPLCONF", ReplicationCommands.PASSED_ON, "hunter2", "127.0.0.1:1", "2", "", "", "");
+            client.call("REPLCONF", RespReplicationCommands.FORWARDED, "hunter2", "127.0.0.1:1", "2", "", "", "");
             assertThat(client.call("SLOWLOG", "GET", "-1")).doesNotContain("hunter2");
         }
     }
@@ -72,11 +72,11 @@ class SlowLogTest {
     @Test
     void commandsThatRunTogetherAreTimedTogether() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             configure(client, "slowlog-log-slower-than", 1);
             StringBuilder sets = new StringBuilder();
             for (int i = 0; i < 500; i++) {
-                sets.append(RawConnection.encode(List.of("SET", "key:" + i, "v".repeat(40))));
+                sets.append(RawRespConnection.encode(List.of("SET", "key:" + i, "v".repeat(40))));
             }
             client.send(sets.toString());
             for (int i = 0; i < 500; i++) {

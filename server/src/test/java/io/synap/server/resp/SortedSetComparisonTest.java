@@ -50,7 +50,7 @@ final class SortedSetComparisonTest {
     @ValueSource(ints = {2, 3})
     void everyOptionIsAnsweredAsByRedis(int version) throws IOException {
         for (String family : List.of("sorted-sets", "geo", "sort")) {
-            try (Peers peers = Peers.redis(version)) {
+            try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
                 peers.play("/resp/comparison-" + family + ".txt");
             }
         }
@@ -59,7 +59,7 @@ final class SortedSetComparisonTest {
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
     void laterOptionsAndDigitsAreThoseOfValkey(int version) throws IOException {
-        try (Peers peers = Peers.valkey(version)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.valkey(version)) {
             peers.play("/resp/comparison-sorted-sets-later.txt");
             SplittableRandom random = peers.random();
             List<String> command = new ArrayList<>(List.of("ZADD", "digits"));
@@ -75,7 +75,7 @@ final class SortedSetComparisonTest {
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
     void randomHistoriesOfSmallAndLargeSetsAgree(int version) throws IOException {
-        try (Peers peers = Peers.redis(version)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
             SplittableRandom random = peers.random();
             for (int step = 0; step < STEPS; step++) {
                 List<String> command = new ArrayList<>();
@@ -92,12 +92,12 @@ final class SortedSetComparisonTest {
     @ParameterizedTest
     @ValueSource(strings = {"BZPOPMIN none z 0", "BZPOPMAX z 0", "BZMPOP 0 2 none z MAX COUNT 2"})
     void aBlockedClientGetsTheMembersOfAStoredResult(String command) throws IOException {
-        try (Peers peers = Peers.redis(3);
-                RawConnection ours = new RawConnection(peers.ours().port());
-                RawConnection theirs = new RawConnection(peers.theirs().port())) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(3);
+                RawRespConnection ours = new RawRespConnection(peers.ours().port());
+                RawRespConnection theirs = new RawRespConnection(peers.theirs().port())) {
             ours.send(command + "\r\n");
             theirs.send(command + "\r\n");
-            for (RawConnection observer : List.of(peers.ours(), peers.theirs())) {
+            for (RawRespConnection observer : List.of(peers.ours(), peers.theirs())) {
                 Eventually.holds(() -> observer.call("INFO", "clients").contains("blocked_clients:1"));
             }
             peers.same("RPUSH", "none", "element");
@@ -131,7 +131,7 @@ final class SortedSetComparisonTest {
 
     @Test
     void searchesFindTheSameMembersInTheSameOrderEverywhere() throws IOException {
-        try (Peers peers = Peers.redis(2)) {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             SplittableRandom random = peers.random();
             for (int step = 0; step < STEPS / 6; step++) {
                 double longitude = step % 4 == 0 ? 179.99 : random.nextDouble(-180, 180);

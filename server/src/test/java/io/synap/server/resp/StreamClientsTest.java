@@ -25,7 +25,7 @@ import redis.clients.jedis.resps.StreamEntry;
 /** Streams as clients use them: two libraries, and connections that wait. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class StreamClientsTest {
-    private static void awaitBlocked(RawConnection observer, int clients) throws IOException {
+    private static void awaitBlocked(RawRespConnection observer, int clients) throws IOException {
         String expected = "blocked_clients:" + clients;
         while (!observer.call("INFO", "clients").contains(expected)) {
             Thread.onSpinWait();
@@ -35,9 +35,9 @@ class StreamClientsTest {
     @Test
     void readsThatWaitAreAnsweredByTheNextEvent() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection reader = new RawConnection(server.port());
-                RawConnection other = new RawConnection(server.port());
-                RawConnection writer = new RawConnection(server.port())) {
+                RawRespConnection reader = new RawRespConnection(server.port());
+                RawRespConnection other = new RawRespConnection(server.port());
+                RawRespConnection writer = new RawRespConnection(server.port())) {
             reader.send("XREAD BLOCK 0 STREAMS a b $ $\r\nPING\r\n");
             other.send("XREAD COUNT 5 BLOCK 20000 STREAMS b 0\r\n");
             awaitBlocked(writer, 2);
@@ -52,9 +52,9 @@ class StreamClientsTest {
     @Test
     void consumersThatWaitGetEachEventOnce() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection one = new RawConnection(server.port());
-                RawConnection two = new RawConnection(server.port());
-                RawConnection writer = new RawConnection(server.port())) {
+                RawRespConnection one = new RawRespConnection(server.port());
+                RawRespConnection two = new RawRespConnection(server.port());
+                RawRespConnection writer = new RawRespConnection(server.port())) {
             assertThat(writer.call("XGROUP", "CREATE", "s", "g", "$", "MKSTREAM"))
                     .isEqualTo("+OK\r\n");
             one.send("XREADGROUP GROUP g one COUNT 1 BLOCK 20000 STREAMS s >\r\n");
@@ -72,7 +72,7 @@ class StreamClientsTest {
     @Test
     void longAnswersComeWhole() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             String large = "y".repeat(100_000);
             for (int i = 1; i <= 2_000; i++) {
                 client.call("XADD", "s", "1-" + i, "n", i % 500 == 0 ? large : "" + i);
@@ -93,7 +93,7 @@ class StreamClientsTest {
     @Test
     void limitsAreSaid() throws IOException {
         try (RespTestServer server = RespTestServer.start();
-                RawConnection client = new RawConnection(server.port())) {
+                RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("XADD", "s", "*", "f", "x".repeat(1_100_000)))
                     .startsWith("-ERR message exceeds the maximum allowed size");
             assertThat(client.call("XLEN", "s")).isEqualTo(":0\r\n");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
-import io.synap.analysis.store.Json;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -64,7 +64,7 @@ public final class FakeSentry implements AutoCloseable {
         List<byte[]> lines =
                 next.body().lines().map(line -> line.getBytes(UTF_8)).toList();
         List<JsonNode> json =
-                lines.stream().map(line -> Json.read(line, JsonNode.class)).toList();
+                lines.stream().map(line -> SnakeCaseJson.read(line, JsonNode.class)).toList();
         assertThat(json).hasSize(3);
         assertThat(json.get(0).get("event_id").asText())
                 .matches("[0-9a-f]{32}")

@@ -19,7 +19,7 @@ import io.synap.client.wire.WireEvent;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
 import io.synap.server.process.RespClient;
-import io.synap.server.value.JsonInput;
+import io.synap.server.value.BoundedJsonParser;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -57,13 +57,13 @@ class SocketsAcrossGroupsTest {
     private static final int MOVES = Integer.getInteger("synap.moves", 4);
     private static final AtomicInteger DISCONNECTS = new AtomicInteger();
 
-    private static TwoGroups groups;
+    private static TwoGroupCluster groups;
     private static HttpClient http;
     private static SynapClient client;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        groups = new TwoGroups(
+        groups = new TwoGroupCluster(
                 folder,
                 "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), KEY),
                 "auth.token_secret_file=" + Files.writeString(folder.resolve("secret"), "secret".repeat(8)),
@@ -94,8 +94,8 @@ class SocketsAcrossGroupsTest {
         groups.close();
     }
 
-    private static JsonSocket socket(String path) {
-        return new JsonSocket(http, groups.httpPort(1), path, KEY);
+    private static JsonWebSocketClient socket(String path) {
+        return new JsonWebSocketClient(http, groups.httpPort(1), path, KEY);
     }
 
     private static <T> T join(CompletionStage<T> stage) {
@@ -158,7 +158,7 @@ class SocketsAcrossGroupsTest {
     void requestForAShardThatHasJustReturnedWaitsForEarlierOnes() {
         groups.move("{q}", 2);
         join(client.kv().set("{q}count", "0"));
-        int shard = TwoGroups.shardOf("q");
+        int shard = TwoGroupCluster.shardOf("q");
         CompletableFuture<Void> move =
                 CompletableFuture.runAsync(() -> groups.move("{q}", 1), Thread::startVirtualThread);
         Eventually.until(() -> !groups.node(2).engine().shard(shard).isServed());
@@ -179,7 +179,7 @@ class SocketsAcrossGroupsTest {
         join(client.topics().create("{b}topic", 2));
         groups.move("{b}", 2);
         join(client.rooms().publish("{b}room", "one"));
-        try (JsonSocket socket = socket("/ws")) {
+        try (JsonWebSocketClient socket = socket("/ws")) {
             String subscribe = "{'room':'{b}room','from':'first','credit':0,'subscription':'s2'}";
             socket.ask("pubsub.subscribe", "{'channels':['here']}");
             assertThat(text(socket.ask("stream.subscribe", "{'room':'{b}none'}"), "/code"))
@@ -232,7 +232,7 @@ class SocketsAcrossGroupsTest {
     void consumerWithFullPrefetchIsToldAndCanStillAcknowledge() throws Exception {
         join(client.queues().create("{c}jobs"));
         join(client.queues().publishAll("{c}jobs", List.of("one", "two")));
-        try (JsonSocket socket = socket("/ws")) {
+        try (JsonWebSocketClient socket = socket("/ws")) {
             socket.ask("queue.subscribe", "{'queue':'{c}jobs','consumer':'me','prefetch':1,'lease_ms':600000}");
             String receipt = socket.next().findValue("receipt").asText();
 
@@ -242,7 +242,7 @@ class SocketsAcrossGroupsTest {
             assertThat(text(socket.ask("queue.ack", "{'queue':'{c}jobs','receipt':'" + receipt + "'}"), "/success"))
                     .isEqualTo("true");
         }
-        try (JsonSocket path = socket("/ws/queues/%7Bc%7Djobs?consumer=me")) {
+        try (JsonWebSocketClient path = socket("/ws/queues/%7Bc%7Djobs?consumer=me")) {
             assertThat(text(path.next(), "/type")).isEqualTo("connected");
             assertThat(path.next().toString()).contains("two");
 
@@ -280,7 +280,7 @@ class SocketsAcrossGroupsTest {
     @Test
     void watchFollowsItsKeyAndSaysWhatItMayHaveMissed() throws Exception {
         String cursor;
-        try (JsonSocket socket = socket("/ws")) {
+        try (JsonWebSocketClient socket = socket("/ws")) {
             cursor = text(socket.ask("kv.watch", "{'keys':['{j}key']}"), "/payload/cursor");
         }
         try (LiveItems<KeyEvent<String>> watch = Live.items(client.kv().watch("{j}*"))) {
@@ -295,7 +295,7 @@ class SocketsAcrossGroupsTest {
             }
         }
         groups.move("{elsewhere}", 2);
-        try (JsonSocket socket = socket("/ws")) {
+        try (JsonWebSocketClient socket = socket("/ws")) {
             assertThat(text(
                             socket.ask("kv.watch", "{'keys':['{j}key'],'cursor':'" + cursor + "'}"),
                             "/payload/recovered"))
@@ -312,7 +312,7 @@ class SocketsAcrossGroupsTest {
         join(client.kv().set("{k}large", large));
         assertThat(join(client.kv().get("{k}large"))).contains(large);
         join(client.rooms().create("{k}room"));
-        try (JsonSocket socket = socket("/ws")) {
+        try (JsonWebSocketClient socket = socket("/ws")) {
             socket.ask("stream.subscribe", "{'room':'{k}room'}");
             int events = 200;
             List<CompletionStage<?>> published = new ArrayList<>();
@@ -335,7 +335,7 @@ class SocketsAcrossGroupsTest {
                 "/auth/tokens",
                 "{\"username\":\"ann\",\"permissions\":[{\"resource\":\"stream:" + room
                         + "\",\"actions\":[\"read\"]}]}");
-        return text(JsonInput.read(answer.substring(4).getBytes(StandardCharsets.UTF_8)), "/token");
+        return text(BoundedJsonParser.read(answer.substring(4).getBytes(StandardCharsets.UTF_8)), "/token");
     }
 
     @Test
@@ -344,7 +344,7 @@ class SocketsAcrossGroupsTest {
         join(client.rooms().create("{l}one"));
         join(client.rooms().create("{l}two"));
         String one = tokenFor("{l}one");
-        try (JsonSocket socket = new JsonSocket(http, groups.httpPort(1), "/ws?access_token=" + one, null)) {
+        try (JsonWebSocketClient socket = new JsonWebSocketClient(http, groups.httpPort(1), "/ws?access_token=" + one, null)) {
             assertThat(text(socket.ask("stream.stats", "{'room':'{l}one'}"), "/success"))
                     .isEqualTo("true");
             assertThat(text(socket.ask("stream.stats", "{'room':'{l}two'}"), "/code"))
@@ -366,7 +366,7 @@ class SocketsAcrossGroupsTest {
         groups.move("{h}", 2);
         try (SynapClient embedded = SynapClient.over(groups.server(1).transport(), new ClientOptions())) {
             assertThatThrownBy(() -> embedded.kv().blocking().get("{h}key"))
-                    .hasMessageContaining("group 2 of the cluster serves shard " + TwoGroups.shardOf("h"));
+                    .hasMessageContaining("group 2 of the cluster serves shard " + TwoGroupCluster.shardOf("h"));
         }
     }
 
@@ -380,11 +380,11 @@ class SocketsAcrossGroupsTest {
             // More than the sockets on its way hold.
             assertThat(writer.call("SETRANGE", "{i}large", "15000000", "x")).isEqualTo(15_000_001L);
         }
-        try (JsonSocket waiting = socket("/ws");
-                JsonSocket reading = socket("/ws");
-                JsonSocket idle = socket("/ws")) {
+        try (JsonWebSocketClient waiting = socket("/ws");
+                JsonWebSocketClient reading = socket("/ws");
+                JsonWebSocketClient idle = socket("/ws")) {
             waiting.send("queue.receive", "{'queue':'{i}jobs','consumer':'me','wait_ms':30000}");
-            for (JsonSocket each : List.of(waiting, idle)) {
+            for (JsonWebSocketClient each : List.of(waiting, idle)) {
                 assertThat(text(each.ask("kv.get", "{'key':'{i}key'}"), "/request_id"))
                         .isEqualTo("kv.get");
             }

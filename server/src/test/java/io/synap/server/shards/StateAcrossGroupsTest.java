@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.replication.backup.Backup;
 import io.synap.replication.backup.Restore;
-import io.synap.replication.files.DiskFiles;
+import io.synap.replication.files.DiskFileStore;
 import io.synap.server.Eventually;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ class StateAcrossGroupsTest {
 
     @Test
     void whatIsSetInOneGroupHoldsInAll() throws Exception {
-        try (TwoGroups groups = new TwoGroups(folder)) {
+        try (TwoGroupCluster groups = new TwoGroupCluster(folder)) {
             load(groups, 1, "clash", "first");
             load(groups, 2, "clash", "second");
             load(groups, 2, "own", "kept");
@@ -48,9 +48,9 @@ class StateAcrossGroupsTest {
 
     @Test
     void restoreOfGroupOneKeepsLaterLibraries() throws Exception {
-        try (TwoGroups groups = new TwoGroups(folder).join()) {
+        try (TwoGroupCluster groups = new TwoGroupCluster(folder).join()) {
             groups.stop(1);
-            Backup.create(folder.resolve("group1"), new DiskFiles(), folder.resolve("backup"));
+            Backup.create(folder.resolve("group1"), new DiskFileStore(), folder.resolve("backup"));
             groups.start(1);
             groups.awaitLeader(1);
             groups.awaitKnown();
@@ -59,7 +59,7 @@ class StateAcrossGroupsTest {
             groups.stop(1);
 
             Path restored = folder.resolve("restored");
-            Restore.restore(folder.resolve("backup"), restored, new DiskFiles(), Clock.systemUTC(), new Random(1));
+            Restore.restore(folder.resolve("backup"), restored, new DiskFileStore(), Clock.systemUTC(), new Random(1));
             groups.start(1, "persistence.dir=" + restored, "cluster.keep_data=true");
             groups.awaitLeader(1);
             load(groups, 1, "latest", "here");
@@ -73,7 +73,7 @@ class StateAcrossGroupsTest {
 
     @Test
     void changesWithoutAQuorumDoNotWaitForEachOther() throws Exception {
-        try (TwoGroups groups = new TwoGroups(folder).join();
+        try (TwoGroupCluster groups = new TwoGroupCluster(folder).join();
                 ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
             groups.stop(1);
             Callable<String> change = () -> groups.request(2, "PUT", "/config/memory.policy", "{\"value\":\"\"}");
@@ -82,7 +82,7 @@ class StateAcrossGroupsTest {
         }
     }
 
-    private static void conflictingLibrariesStayUntilTheyAreResolved(TwoGroups groups) {
+    private static void conflictingLibrariesStayUntilTheyAreResolved(TwoGroupCluster groups) {
         load(groups, 1, "other", "x");
         assertThat(groups.call(1, "FCALL", "clash", "0")).isEqualTo("first");
         assertThat(groups.call(2, "FCALL", "clash", "0")).isEqualTo("second");
@@ -91,7 +91,7 @@ class StateAcrossGroupsTest {
         assertThat(groups.call(2, "FCALL", "clash", "0")).isEqualTo("first");
     }
 
-    private static void clientsMaySendAChangeToEveryLeader(TwoGroups groups) {
+    private static void clientsMaySendAChangeToEveryLeader(TwoGroupCluster groups) {
         for (int group = 1; group <= 2; group++) {
             int other = 3 - group;
             load(groups, group, "cart", "one");
@@ -111,7 +111,7 @@ class StateAcrossGroupsTest {
                 .contains("all libraries together");
     }
 
-    private void aGroupCatchesUpAndKeepsItsCopy(TwoGroups groups) throws Exception {
+    private void aGroupCatchesUpAndKeepsItsCopy(TwoGroupCluster groups) throws Exception {
         groups.stop(2);
         assertThat(groups.call(1, "FUNCTION", "FLUSH")).isEqualTo("OK");
         load(groups, 1, "late", "here");
@@ -125,7 +125,7 @@ class StateAcrossGroupsTest {
         assertThat(groups.call(2, "CONFIG", "GET", "timeout")).isEqualTo(List.of("timeout", "800"));
     }
 
-    private static void load(TwoGroups groups, int group, String name, String result) {
+    private static void load(TwoGroupCluster groups, int group, String name, String result) {
         assertThat(groups.call(group, "FUNCTION", "LOAD", library(name, result)))
                 .isEqualTo(name);
     }

@@ -2,7 +2,7 @@ package io.synap.server.sse;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.node.BufferBudget;
+import io.synap.server.node.ConnectionBufferBudget;
 import org.junit.jupiter.api.Test;
 
 /** Many slow clients together are bounded, and clients that read their events get more. */
@@ -10,7 +10,7 @@ final class SseLimitsTest {
     private static final long SHARED = 32 << 20;
     private static final int EACH = 1 << 20;
 
-    private final BufferBudget shared = new BufferBudget(SHARED);
+    private final ConnectionBufferBudget shared = new ConnectionBufferBudget(SHARED);
 
     @Test
     void theMoreAllStreamsHoldTheLessEachMayHold() {

@@ -39,11 +39,11 @@ class TelemetryTest {
     void operationsOfAllEventLoopsAreSummedByCommandAndOutcome() {
         KvCounters one = telemetry.newKvCounters();
         KvCounters another = telemetry.newKvCounters();
-        one.count(KvCommand.GET, KvOutcome.SUCCESS, 2);
-        another.count(KvCommand.GET, KvOutcome.SUCCESS, 40);
-        another.count(KvCommand.GET, KvOutcome.MISS, 3);
-        one.count(KvCommand.ofLabel("set"), KvOutcome.ERROR, 1);
-        one.count(KvCommand.ofLabel("no such command"), KvOutcome.ERROR, 5);
+        one.count(KvOperationLabel.GET, KvStatusLabel.SUCCESS, 2);
+        another.count(KvOperationLabel.GET, KvStatusLabel.SUCCESS, 40);
+        another.count(KvOperationLabel.GET, KvStatusLabel.MISS, 3);
+        one.count(KvOperationLabel.ofLabel("set"), KvStatusLabel.ERROR, 1);
+        one.count(KvOperationLabel.ofLabel("no such command"), KvStatusLabel.ERROR, 5);
         assertThat(family("synap_kv_operations_total"))
                 .containsExactlyInAnyOrder(
                         "# HELP synap_kv_operations_total Key-value operations.",
@@ -52,14 +52,14 @@ class TelemetryTest {
                         "synap_kv_operations_total{operation=\"get\",status=\"success\"} 42.0",
                         "synap_kv_operations_total{operation=\"other\",status=\"error\"} 5.0",
                         "synap_kv_operations_total{operation=\"set\",status=\"error\"} 1.0");
-        assertThat(telemetry.kvOperations(KvOutcome.ERROR)).isEqualTo(6);
-        assertThat(telemetry.kvOperations(KvCommand.GET, KvOutcome.SUCCESS)).isEqualTo(42);
+        assertThat(telemetry.kvOperations(KvStatusLabel.ERROR)).isEqualTo(6);
+        assertThat(telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS)).isEqualTo(42);
     }
 
     @Test
     void batchIsShownAsOperationsOfItsMeanDuration() {
-        telemetry.newKvTimer().record(KvCommand.GET, 10, 4_000, null);
-        telemetry.newKvTimer().record(KvCommand.GET, 1, 600, null);
+        telemetry.newKvTimer().record(KvOperationLabel.GET, 10, 4_000, null);
+        telemetry.newKvTimer().record(KvOperationLabel.GET, 1, 600, null);
         List<String> lines = family("synap_kv_operation_duration_seconds");
         assertThat(lines)
                 .contains(
@@ -74,7 +74,7 @@ class TelemetryTest {
     }
 
     @Test
-    void storesFiguresAreShownByShardAndType() {
+    void storeMetricsAreShownByShardAndType() {
         telemetry.watch(new FixedStore());
         List<String> keys = family("synap_kv_keys_total");
         assertThat(keys)
@@ -142,8 +142,8 @@ class TelemetryTest {
 
     @Test
     void respIsShown() {
-        LoopCounters<RespCounter> one = telemetry.newRespCounters();
-        LoopCounters<RespCounter> another = telemetry.newRespCounters();
+        EventLoopCounters<RespCounter> one = telemetry.newRespCounters();
+        EventLoopCounters<RespCounter> another = telemetry.newRespCounters();
         one.add(RespCounter.CONNECTIONS_OPENED, 1);
         another.add(RespCounter.CONNECTIONS_OPENED, 2);
         another.add(RespCounter.CONNECTIONS_CLOSED, 1);
@@ -223,7 +223,7 @@ class TelemetryTest {
     @Test
     void prefixAndLabelsAreOnEveryMetricAndOwnLabelsWin() {
         telemetry = telemetry("acme_", Map.of("region", "eu", "operation", "x", "area", "x"), true);
-        telemetry.newKvCounters().count(KvCommand.GET, KvOutcome.SUCCESS, 1);
+        telemetry.newKvCounters().count(KvOperationLabel.GET, KvStatusLabel.SUCCESS, 1);
         telemetry.registry().counter("jobs.processed", "type", "a").increment();
         assertThat(lines())
                 .filteredOn(line -> !line.startsWith("#"))
@@ -238,7 +238,7 @@ class TelemetryTest {
     @Test
     void openMetricsNamesFamiliesWithoutTheEndingOfCounters() {
         telemetry.newWebSocketCounters().received(1, 20);
-        assertThat(telemetry.scrape(TextFormat.OPEN_METRICS))
+        assertThat(telemetry.scrape(ExpositionFormat.OPEN_METRICS))
                 .contains("""
                     # HELP synap_websocket_bytes Bytes of WebSockets; those sent before compression.
                     # TYPE synap_websocket_bytes counter
@@ -257,14 +257,14 @@ class TelemetryTest {
         SpanContext latest = recordTraced(2_500_000);
         telemetry.http().route("GET", "/kv/{key}").record(200, 150_000, 0, 70, null);
         String bucket = "synap_http_request_duration_seconds_bucket{method=\"GET\",path=\"/kv/{key}\",le=";
-        assertThat(telemetry.scrape(TextFormat.OPEN_METRICS))
+        assertThat(telemetry.scrape(ExpositionFormat.OPEN_METRICS))
                 .contains(bucket + "\"2.0E-4\"} 1\n")
                 .containsPattern(
                         Pattern.quote(bucket + "\"0.005\"} 3" + ids(latest) + " 0.0025 ") + "\\d{10}\\.\\d{3}\n")
                 .containsPattern(Pattern.quote(bucket + "\"0.05\"} 4" + ids(slow) + " 0.04 ") + "\\d{10}\\.\\d{3}\n")
                 .contains(bucket + "\"+Inf\"} 4\n")
                 .doesNotContain(first.getSpanId());
-        assertThat(telemetry.scrape(TextFormat.PROMETHEUS))
+        assertThat(telemetry.scrape(ExpositionFormat.PROMETHEUS))
                 .contains(bucket + "\"0.05\"} 4\n")
                 .doesNotContain("trace_id");
     }
@@ -287,20 +287,20 @@ class TelemetryTest {
     @Test
     void openMetricsIsForClientsThatPreferIt() {
         String prometheus = "application/openmetrics-text;version=1.0.0;q=0.5,text/plain;version=0.0.4;q=0.4,*/*;q=0.1";
-        assertThat(TextFormat.preferred(prometheus)).isEqualTo(TextFormat.OPEN_METRICS);
-        assertThat(TextFormat.preferred("Application/OpenMetrics-Text")).isEqualTo(TextFormat.OPEN_METRICS);
-        assertThat(TextFormat.preferred("text/plain, application/openmetrics-text;q=0.9"))
-                .isEqualTo(TextFormat.PROMETHEUS);
-        assertThat(TextFormat.preferred("application/openmetrics-text;q=0")).isEqualTo(TextFormat.PROMETHEUS);
-        assertThat(TextFormat.preferred("*/*")).isEqualTo(TextFormat.PROMETHEUS);
-        assertThat(TextFormat.preferred("")).isEqualTo(TextFormat.PROMETHEUS);
+        assertThat(ExpositionFormat.preferred(prometheus)).isEqualTo(ExpositionFormat.OPEN_METRICS);
+        assertThat(ExpositionFormat.preferred("Application/OpenMetrics-Text")).isEqualTo(ExpositionFormat.OPEN_METRICS);
+        assertThat(ExpositionFormat.preferred("text/plain, application/openmetrics-text;q=0.9"))
+                .isEqualTo(ExpositionFormat.PROMETHEUS);
+        assertThat(ExpositionFormat.preferred("application/openmetrics-text;q=0")).isEqualTo(ExpositionFormat.PROMETHEUS);
+        assertThat(ExpositionFormat.preferred("*/*")).isEqualTo(ExpositionFormat.PROMETHEUS);
+        assertThat(ExpositionFormat.preferred("")).isEqualTo(ExpositionFormat.PROMETHEUS);
     }
 
     @Test
     void timerThatFiresLateIsADelayOfItsLoop() throws Exception {
         DefaultEventExecutorGroup loops = new DefaultEventExecutorGroup(2);
         try {
-            telemetry.add(new LoopDelays(loops));
+            telemetry.add(new EventLoopLagMetrics(loops));
             EventExecutor busy = loops.iterator().next();
             busy.submit(() -> {
                         long startNanos = System.nanoTime();
@@ -330,15 +330,15 @@ class TelemetryTest {
 
     @Test
     void whatConsumersProcessIsSummedOverQueuesAndRooms() {
-        int ack = NamedFamily.QUEUE.operation("ack");
-        NamedCounters queues = telemetry.newNamedCounters(NamedFamily.QUEUE);
-        queues.count(queues.place("a".getBytes(UTF_8), ack, true), NamedOutcome.SUCCESS, 3);
-        queues.count(queues.place("b".getBytes(UTF_8), ack, true), NamedOutcome.SUCCESS, 4);
-        queues.count(queues.place("b".getBytes(UTF_8), ack, true), NamedOutcome.ERROR, 5);
-        NamedCounters rooms = telemetry.newNamedCounters(NamedFamily.STREAM);
-        rooms.count(rooms.place(NamedFamily.STREAM.operation("ack")), NamedOutcome.SUCCESS, 10);
-        rooms.count(rooms.place(NamedFamily.STREAM.operation("nack")), NamedOutcome.SUCCESS, 1);
-        rooms.count(rooms.place(NamedFamily.STREAM.operation("reject")), NamedOutcome.SUCCESS, 1);
+        int ack = ResourceMetricFamily.QUEUE.operation("ack");
+        PerResourceCounters queues = telemetry.newNamedCounters(ResourceMetricFamily.QUEUE);
+        queues.count(queues.counterIndex("a".getBytes(UTF_8), ack, true), ResourceStatusLabel.SUCCESS, 3);
+        queues.count(queues.counterIndex("b".getBytes(UTF_8), ack, true), ResourceStatusLabel.SUCCESS, 4);
+        queues.count(queues.counterIndex("b".getBytes(UTF_8), ack, true), ResourceStatusLabel.ERROR, 5);
+        PerResourceCounters rooms = telemetry.newNamedCounters(ResourceMetricFamily.STREAM);
+        rooms.count(rooms.counterIndex(ResourceMetricFamily.STREAM.operation("ack")), ResourceStatusLabel.SUCCESS, 10);
+        rooms.count(rooms.counterIndex(ResourceMetricFamily.STREAM.operation("nack")), ResourceStatusLabel.SUCCESS, 1);
+        rooms.count(rooms.counterIndex(ResourceMetricFamily.STREAM.operation("reject")), ResourceStatusLabel.SUCCESS, 1);
         assertThat(lines())
                 .contains(
                         "synap_events_processed_total{status=\"success\"} 17.0",
@@ -347,7 +347,7 @@ class TelemetryTest {
 
     @Test
     void furtherSourcesAreShown() {
-        telemetry.scrape(TextFormat.PROMETHEUS);
+        telemetry.scrape(ExpositionFormat.PROMETHEUS);
         telemetry.add(families -> families.gauge("room_depth", "Depth.", points -> points.add(3, "room", "a")));
         assertThat(family("synap_room_depth")).contains("synap_room_depth{room=\"a\"} 3.0");
     }
@@ -393,7 +393,7 @@ class TelemetryTest {
 
     private List<String> lines() {
         return telemetry
-                .scrape(TextFormat.PROMETHEUS)
+                .scrape(ExpositionFormat.PROMETHEUS)
                 .lines()
                 .filter(line -> !line.isEmpty())
                 .toList();

@@ -27,7 +27,7 @@ class TopicMetricsTest {
     };
 
     @Test
-    void groupsAndPartitionsHaveTheirFigures() {
+    void groupsAndPartitionsHaveTheirMetrics() {
         assertThat(scrape(100))
                 .contains("synap_consumer_group_members{group=\"a\",topic=\"orders\"} 2.0")
                 .contains("synap_consumer_group_lag{group=\"c\",kind=\"exclusive\",room=\"log\",topic=\"log\"} 1.0")
@@ -56,7 +56,7 @@ class TopicMetricsTest {
         try (Telemetry telemetry = new Telemetry(config, Path.of("."))) {
             telemetry.add(new TopicMetrics(FIGURES, seriesMax));
             return telemetry
-                    .scrape(TextFormat.PROMETHEUS)
+                    .scrape(ExpositionFormat.PROMETHEUS)
                     .lines()
                     .filter(line -> line.startsWith("synap_consumer_group") || line.startsWith("synap_partition"))
                     .toList();

@@ -9,7 +9,7 @@ import io.lettuce.core.SslOptions;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.synap.cli.ClientCommands;
 import io.synap.cli.command.CommandContext;
-import io.synap.cli.command.Connections;
+import io.synap.cli.command.ClientConnectionCache;
 import io.synap.cli.command.TerminalInfo;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
@@ -62,12 +62,12 @@ class TlsTest {
     @TempDir
     Path folder;
 
-    private TestAuthority authority;
+    private TestCertificateAuthority authority;
     private final List<SynapServer> started = new ArrayList<>();
 
     @BeforeEach
     void issueCertificate() throws Exception {
-        authority = new TestAuthority(folder);
+        authority = new TestCertificateAuthority(folder);
         authority.issue("server", DAYS);
     }
 
@@ -180,7 +180,7 @@ class TlsTest {
                 printed,
                 TerminalInfo.NONE,
                 Map.of("SYNAP_SERVER", http, "SYNAP_CACERT", file),
-                new Connections())) {
+                new ClientConnectionCache())) {
             for (List<String> words : List.of(
                     List.of("kv", "set", "a", "1"),
                     List.of("health", "--cacert", file),

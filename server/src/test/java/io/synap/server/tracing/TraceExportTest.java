@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 @Timeout(60)
 class TraceExportTest {
     private final AtomicInteger status = new AtomicInteger(200);
-    private final Logger logger = (Logger) LoggerFactory.getLogger(CountedExporter.class);
+    private final Logger logger = (Logger) LoggerFactory.getLogger(CountingSpanExporter.class);
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
     private HttpServer collector;
 

@@ -17,7 +17,7 @@ final class JsonTest {
     @Test
     void utf8IsToldApartAsTheJdkDoes() {
         Random random = new Random(SEED);
-        NativeText text = new NativeText();
+        NativeByteString text = new NativeByteString();
         byte[] alphabet = {
             'a',
             (byte) 0xc2,
@@ -60,7 +60,7 @@ final class JsonTest {
     @Test
     void everyTextIsReadBackAsItWasWritten() {
         Random random = new Random(SEED);
-        NativeText text = new NativeText();
+        NativeByteString text = new NativeByteString();
         for (int i = 0; i < 20_000; i++) {
             StringBuilder chars = new StringBuilder();
             for (int j = random.nextInt(40); j > 0; j--) {
@@ -73,17 +73,17 @@ final class JsonTest {
             String written = chars.toString();
             text.set(written);
             assertThat(text.toArray()).isEqualTo(written.getBytes(StandardCharsets.UTF_8));
-            JsonOutput out = new JsonOutput(1);
+            JsonResultEncoder out = new JsonResultEncoder(1);
             out.beginArray().text(written).text(text.address(), text.length()).endArray();
-            assertThat(JsonInput.read(out.toArray()).findValuesAsText("")).isEmpty();
-            assertThat(JsonInput.read(out.toArray()).get(0).textValue()).isEqualTo(written);
-            assertThat(JsonInput.read(out.toArray()).get(1).textValue()).isEqualTo(written);
+            assertThat(BoundedJsonParser.read(out.toArray()).findValuesAsText("")).isEmpty();
+            assertThat(BoundedJsonParser.read(out.toArray()).get(0).textValue()).isEqualTo(written);
+            assertThat(BoundedJsonParser.read(out.toArray()).get(1).textValue()).isEqualTo(written);
         }
     }
 
     @Test
     void commasStandWhereTheyBelong() {
-        JsonOutput out = new JsonOutput(1);
+        JsonResultEncoder out = new JsonResultEncoder(1);
         out.beginObject()
                 .name("a")
                 .beginArray()
@@ -94,7 +94,7 @@ final class JsonTest {
         out.name("b")
                 .any(Map.of("c", 1.5))
                 .name("d")
-                .nothing()
+                .nullValue()
                 .name("e")
                 .flag(true)
                 .endObject();
@@ -105,12 +105,12 @@ final class JsonTest {
     @Test
     void nestingHasABound() {
         byte[] deep = "[".repeat(1000).getBytes(StandardCharsets.US_ASCII);
-        assertThatThrownBy(() -> JsonInput.read(deep)).isInstanceOf(SynapException.class);
+        assertThatThrownBy(() -> BoundedJsonParser.read(deep)).isInstanceOf(SynapException.class);
     }
 
     @Test
     void percentDecodingTakesTwoHexDigits() {
-        NativeText text = new NativeText();
+        NativeByteString text = new NativeByteString();
         text.setPercentDecoded("%41%ff", 0, 6);
         assertThat(text.toArray()).isEqualTo(new byte[] {'A', (byte) 0xff});
         for (String wrong : new String[] {"%", "%4", "%zz", "a%4g"}) {

@@ -85,7 +85,7 @@ public final class RandomValues {
     }
 
     /** Writes a tree as command handlers write results, and chooses among equivalent methods at random. */
-    void write(ValueOutput out, JsonNode value) {
+    void write(ResultEncoder out, JsonNode value) {
         switch (value.getNodeType()) {
             case OBJECT -> {
                 out.beginObject();
@@ -110,30 +110,30 @@ public final class RandomValues {
                     out.number(value.longValue());
                 }
             }
-            default -> out.nothing();
+            default -> out.nullValue();
         }
     }
 
-    private void name(ValueOutput out, String name) {
+    private void name(ResultEncoder out, String name) {
         if (random.nextBoolean()) {
             out.name(name);
         } else {
-            NativeText text = new NativeText().set(name);
+            NativeByteString text = new NativeByteString().set(name);
             out.name(text.address(), text.length());
         }
     }
 
-    private void text(ValueOutput out, String text) {
+    private void text(ResultEncoder out, String text) {
         if (random.nextBoolean()) {
             out.text(text);
         } else {
-            NativeText bytes = new NativeText().set(text);
+            NativeByteString bytes = new NativeByteString().set(text);
             out.text(bytes.address(), bytes.length());
         }
     }
 
-    private void octets(ValueOutput out, byte[] content) {
-        NativeText bytes = new NativeText().set(content);
+    private void octets(ResultEncoder out, byte[] content) {
+        NativeByteString bytes = new NativeByteString().set(content);
         switch (random.nextInt(3)) {
             case 0 -> out.base64(content);
             case 1 -> out.bytes(bytes.address(), bytes.length());
@@ -192,7 +192,7 @@ public final class RandomValues {
                 message.getList().getValuesList().forEach(each -> list.add(tree(each)));
                 yield list;
             }
-            case JSON -> JsonInput.read(message.getJson().getBytes(StandardCharsets.UTF_8));
+            case JSON -> BoundedJsonParser.read(message.getJson().getBytes(StandardCharsets.UTF_8));
             case KIND_NOT_SET -> NODES.nullNode();
         };
     }

@@ -1,13 +1,13 @@
 package io.synap.engine.queue;
 
-import io.synap.engine.Engine;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
-import io.synap.engine.family.Outcome;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.AccessTracking;
-import io.synap.protocol.Slots;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
 import java.lang.foreign.Arena;
@@ -21,9 +21,9 @@ public final class QueueSpeedMain {
     private static final int BATCH = 32;
     private static final int PAYLOAD_BYTES = 100;
 
-    private final Engine engine = new Engine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
     private final OperationWriter writer = new OperationWriter();
-    private final Outcome outcome = new Outcome();
+    private final OperationOutcome outcome = new OperationOutcome();
     private final long name;
     private final int nameLength;
     private final long payload;
@@ -33,17 +33,17 @@ public final class QueueSpeedMain {
     private int received;
     private long now = 1_000_000;
     private final ValueSink sink = message -> {
-        ids[received] = Message.id(message);
-        deliveries[received++] = Message.deliveryNumber(message);
+        ids[received] = QueueMessageBlock.id(message);
+        deliveries[received++] = QueueMessageBlock.deliveryNumber(message);
     };
 
     private QueueSpeedMain(Arena arena) {
         byte[] bytes = "jobs".getBytes(StandardCharsets.UTF_8);
         nameLength = bytes.length;
         name = arena.allocate(nameLength).address();
-        Memory.copy(bytes, 0, name, nameLength);
+        RawMemory.copy(bytes, 0, name, nameLength);
         payload = arena.allocate(PAYLOAD_BYTES).address();
-        shard = engine.shard(Slots.shardOf(name, nameLength));
+        shard = engine.shard(HashSlots.shardOf(name, nameLength));
         writer.begin(OperationType.QUEUE_CONFIGURE, name, nameLength).putByte(0);
         apply();
     }
@@ -61,7 +61,7 @@ public final class QueueSpeedMain {
             publish();
         }
         long perMessage = waiting == 0 ? 0 : (System.nanoTime() - begin) / waiting;
-        QueueSpace queues = shard.queues();
+        ShardQueueStore queues = shard.queues();
         System.out.printf(
                 "filled with %d: %d ns a message, %.1f B a message (%.1f B accounted)%n",
                 waiting,

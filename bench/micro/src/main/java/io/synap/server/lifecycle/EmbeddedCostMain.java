@@ -6,12 +6,12 @@ import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
 import io.synap.client.kv.Kv;
 import io.synap.client.transport.Caller;
-import io.synap.engine.kv.Entry;
-import io.synap.protocol.memory.Memory;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.kv.KvCommands;
-import io.synap.server.node.Access;
-import io.synap.server.value.NativeText;
+import io.synap.server.kv.KvService;
+import io.synap.server.node.ShardAccessor;
+import io.synap.server.value.NativeByteString;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -88,26 +88,26 @@ final class EmbeddedCostMain {
 
     /** One operation on the key of that number, for a thread of its own. */
     private IntConsumer engineSet(int bytes) {
-        Access access = server.storage().node().newAccess();
-        KvCommands commands = new KvCommands(access);
-        NativeText value = new NativeText().set(new byte[bytes]);
-        NativeText[] keys = keys();
+        ShardAccessor access = server.storage().node().newAccess();
+        KvService commands = new KvService(access);
+        NativeByteString value = new NativeByteString().set(new byte[bytes]);
+        NativeByteString[] keys = keys();
         return i -> {
             access.tick();
-            var _ = commands.set(keys[i], value, 0, 0, 0, Access.noSink());
+            var _ = commands.set(keys[i], value, 0, 0, 0, ShardAccessor.noSink());
             access.endBatch();
         };
     }
 
     private IntConsumer engineGet(int bytes) {
-        Access access = server.storage().node().newAccess();
-        NativeText[] keys = keys();
+        ShardAccessor access = server.storage().node().newAccess();
+        NativeByteString[] keys = keys();
         long[] sum = new long[1];
         return i -> {
             access.tick();
             long entry = access.openEntry(keys[i].address(), keys[i].length());
             try {
-                sum[0] += Memory.getUnsignedByte(Entry.value(entry));
+                sum[0] += RawMemory.getUnsignedByte(KeyValueEntry.value(entry));
             } finally {
                 access.close();
             }
@@ -137,11 +137,11 @@ final class EmbeddedCostMain {
         return names;
     }
 
-    private static NativeText[] keys() {
-        NativeText[] keys = new NativeText[KEYS];
+    private static NativeByteString[] keys() {
+        NativeByteString[] keys = new NativeByteString[KEYS];
         String[] names = names();
         for (int i = 0; i < KEYS; i++) {
-            keys[i] = new NativeText().set(names[i].getBytes(StandardCharsets.UTF_8));
+            keys[i] = new NativeByteString().set(names[i].getBytes(StandardCharsets.UTF_8));
         }
         return keys;
     }

@@ -1,7 +1,7 @@
 package io.synap.server.logs;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.ai.Ai;
+import io.synap.analysis.ai.AiGateway;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 final class AiCacheMain {
     private static final int CLIENTS = 4;
     private static final int SECONDS = 4;
-    private static final String LOG = Analyses.log(120, i -> switch (i % 12) {
+    private static final String LOG = AnalysisFixture.log(120, i -> switch (i % 12) {
         case 3 -> "ERROR cannot write order " + i + ": No space left on device";
         case 7 -> "WARN database at 10.1.2.3:5432 says connection refused, password=hunter" + i;
         case 9 -> "INFO report " + i + " rendered in " + (900 + i) + " ms";
@@ -28,15 +28,15 @@ final class AiCacheMain {
     private AiCacheMain() {}
 
     public static void main(String[] arguments) throws IOException {
-        try (LogServer server = LogServer.start()) {
+        try (LogServerFixture server = LogServerFixture.start()) {
             overHttp(server);
             inProcess(server);
         }
     }
 
-    private static void overHttp(LogServer server) {
-        Questions shop = Questions.about(server, LOG.repeat(417));
-        FakeProvider.Model model = shop.newModel("openai");
+    private static void overHttp(LogServerFixture server) {
+        AssistantFixture shop = AssistantFixture.about(server, LOG.repeat(417));
+        FakeAiProvider.Model model = shop.newModel("openai");
         String pattern = shop.pattern("space");
         Map<String, Supplier<JsonNode>> kinds = new LinkedHashMap<>();
         kinds.put("analysis", () -> shop.explain("analysis", shop.analysis()));
@@ -61,16 +61,16 @@ final class AiCacheMain {
         System.out.printf("calls to the provider: %d%n", model.calls().size());
     }
 
-    private static void inProcess(LogServer server) throws IOException {
+    private static void inProcess(LogServerFixture server) throws IOException {
         String project = server.newProject();
-        var _ = FakeProvider.choose(server, project, "openai");
-        List<Ai.Message> prompt = List.of(Ai.Message.user("0123456789abcdef".repeat(1000)));
-        Ai.Options options = new Ai.Options(100, false, () -> false);
-        server.ai().ask(project, "", prompt, options, null);
+        var _ = FakeAiProvider.choose(server, project, "openai");
+        List<AiGateway.Message> prompt = List.of(AiGateway.Message.user("0123456789abcdef".repeat(1000)));
+        AiGateway.Options options = new AiGateway.Options(100, false, () -> false);
+        server.ai().generate(project, "", prompt, options, null);
         int answers = 10_000;
         long start = System.nanoTime();
         for (int i = 0; i < answers; i++) {
-            server.ai().ask(project, "", prompt, options, null);
+            server.ai().generate(project, "", prompt, options, null);
         }
         double rate = answers / ((System.nanoTime() - start) / 1e9);
         System.out.printf("cache: %.0f answers/s for a prompt of 16 KB, one thread, without HTTP%n", rate);

@@ -10,20 +10,20 @@ final class KnowledgeSpeedMain {
     public static void main(String[] arguments) throws IOException {
         KnowledgeSamples samples = new KnowledgeSamples();
         Random random = new Random(1);
-        try (LogServer server = LogServer.start("logs.knowledge_entries_max=30000")) {
-            KnowledgeBase base = KnowledgeBase.in(server);
+        try (LogServerFixture server = LogServerFixture.start("logs.knowledge_entries_max=30000")) {
+            KnowledgeBaseFixture base = KnowledgeBaseFixture.in(server);
             base.load(samples.entries);
             var _ = base.ids("disk");
-            long heap = Measure.heapBytes();
+            long heap = LatencyAndHeapProbe.heapBytes();
             samples.loadTenThousand(base, random);
-            Measure.latency("the first suggestion", 1, () -> base.ids("disk"));
-            System.out.printf("heap for each entry: %d bytes%n", (Measure.heapBytes() - heap) / 10_000);
-            Measure.latency("a suggestion", 300, () -> {
+            LatencyAndHeapProbe.latency("the first suggestion", 1, () -> base.ids("disk"));
+            System.out.printf("heap for each entry: %d bytes%n", (LatencyAndHeapProbe.heapBytes() - heap) / 10_000);
+            LatencyAndHeapProbe.latency("a suggestion", 300, () -> {
                 int question = random.nextInt(samples.questions.size());
                 base.ids(samples.questions.get(question).text());
             });
-            Measure.latency("a page of the list", 100, () -> base.get("/knowledge"));
-            Measure.latency("a search in the list", 20, () -> base.get("/knowledge?search=disk"));
+            LatencyAndHeapProbe.latency("a page of the list", 100, () -> base.get("/knowledge"));
+            LatencyAndHeapProbe.latency("a search in the list", 20, () -> base.get("/knowledge?search=disk"));
         }
     }
 }

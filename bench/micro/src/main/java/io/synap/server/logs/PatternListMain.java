@@ -7,12 +7,12 @@ final class PatternListMain {
     private PatternListMain() {}
 
     public static void main(String[] arguments) {
-        try (LogServer server = LogServer.start()) {
+        try (LogServerFixture server = LogServerFixture.start()) {
             String project = server.newProject();
-            FullProjects.addPatterns(server, project);
+            ProjectSeeder.addPatterns(server, project);
             for (String list : List.of("patterns", "patterns?category=infrastructure")) {
                 String path = "/api/v1/projects/" + project + "/" + list;
-                Measure.latency(list, 3, () -> server.get(path).ok());
+                LatencyAndHeapProbe.latency(list, 3, () -> server.get(path).ok());
             }
         }
     }

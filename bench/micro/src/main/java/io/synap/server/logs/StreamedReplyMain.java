@@ -3,7 +3,7 @@ package io.synap.server.logs;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.Reply;
+import io.synap.analysis.command.LogCommandReply;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -15,16 +15,16 @@ final class StreamedReplyMain {
     private StreamedReplyMain() {}
 
     public static void main(String[] arguments) throws IOException {
-        TraitCommand command = TraitCommand.of("GET", LogCommand.Trait.STREAMS);
+        StubLogCommand command = StubLogCommand.of("GET", LogCommand.Trait.STREAMS);
         byte[] megabyte = new byte[1 << 20];
-        Reply.Writer writer = out -> {
+        LogCommandReply.Writer writer = out -> {
             for (int i = 0; i < 1000; i++) {
                 out.write(megabyte);
             }
         };
-        try (LogServer server = LogServer.start();
+        try (LogServerFixture server = LogServerFixture.start();
                 Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
-            command.answers(server, _ -> new Reply.Stream(0, Map.of("Content-Type", "text/event-stream"), writer));
+            command.answers(server, _ -> new LogCommandReply.Stream(0, Map.of("Content-Type", "text/event-stream"), writer));
             socket.setSoTimeout(60_000);
             String request = "GET " + command.path() + " HTTP/1.0\r\nHost: localhost\r\n\r\n";
             long start = System.nanoTime();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.synap.scripts.Script;
+import io.synap.scripts.CheckoutProcessRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.TestInstance;
  * <p>The recipes, the guides and the pages of the clients run from top to bottom, each on an empty server. A block whose
  * first line is a comment with a file name is saved as that file. Any other program in TypeScript or Python is executed,
  * and must print what the comments behind its {@code print} calls say. Commands after {@code $} must print the lines below
- * them. {@link Block} has the marks for exceptions.
+ * them. {@link MarkdownCodeBlock} has the marks for exceptions.
  */
 @Tag("ci")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -42,38 +42,38 @@ final class ExamplesIT {
     private static final Pattern PROGRAM = Pattern.compile("\\b(node|python3|curl|redis-cli|logger)(?= )");
     private static final int SYSLOG_PORT = 5140;
     private static final int REDIS_PORT = 6379;
-    private static final Page WRONG_TYPE = Page.of("wrong", "```ts\nconst count: number = 'one';\n```");
+    private static final MarkdownPage WRONG_TYPE = MarkdownPage.of("wrong", "```ts\nconst count: number = 'one';\n```");
 
-    private final List<Page> pages = Page.all().stream()
+    private final List<MarkdownPage> pages = MarkdownPage.all().stream()
             .filter(page -> RUN.matcher(page.name()).matches())
             .toList();
     private final Map<Integer, Integer> ports = new HashMap<>();
     private Path folder;
-    private Server server;
+    private DocsTestServer server;
     private @Nullable String typeErrors;
 
     @BeforeAll
     void start() throws IOException {
         folder = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "examples")
                 .toAbsolutePath();
-        ports.put(SYSLOG_PORT, Server.freePort());
-        ports.put(REDIS_PORT, Server.freePort());
-        server = Server.start(folder, "--set 'logs.allowed_ports=[" + ports.get(SYSLOG_PORT) + "]'");
+        ports.put(SYSLOG_PORT, DocsTestServer.freePort());
+        ports.put(REDIS_PORT, DocsTestServer.freePort());
+        server = DocsTestServer.start(folder, "--set 'logs.allowed_ports=[" + ports.get(SYSLOG_PORT) + "]'");
         ports.putAll(server.ports());
-        for (Page page : pages) {
+        for (MarkdownPage page : pages) {
             write(page);
         }
         write(WRONG_TYPE);
         // The copies of the clients have this server as their default.
-        String clients = Script.CHECKOUT.resolve("clients").toString();
-        Shell shell = new Shell(folder, Map.of("CLIENTS", clients, "PORT", Integer.toString(server.httpPort())));
+        String clients = CheckoutProcessRunner.CHECKOUT.resolve("clients").toString();
+        BashRunner shell = new BashRunner(folder, Map.of("CLIENTS", clients, "PORT", Integer.toString(server.httpPort())));
         assertThat(shell.run("""
             set -e
             mkdir -p python/synap typescript node_modules
             ln -s ../typescript node_modules/synap-client
             for file in "$CLIENTS"/python/synap/*.py; do sed s/15500/$PORT/ "$file" > "python/synap/${file##*/}"; done
             for file in "$CLIENTS"/typescript/src/*.ts; do sed s/15500/$PORT/ "$file" > "typescript/${file##*/}"; done
-            """)).isEqualTo(new Script.Ended("", 0));
+            """)).isEqualTo(new CheckoutProcessRunner.ProcessResult("", 0));
     }
 
     @AfterAll
@@ -81,15 +81,15 @@ final class ExamplesIT {
         server.close();
     }
 
-    private Terminal terminal(Page page) throws IOException {
+    private ShellTranscriptChecker terminal(MarkdownPage page) throws IOException {
         Map<String, String> environment = new HashMap<>(server.environment());
         environment.put("PYTHONPATH", folder.resolve("python").toString());
-        return new Terminal(new Shell(Server.withLauncher(folder.resolve(page.name())), environment), ports);
+        return new ShellTranscriptChecker(new BashRunner(DocsTestServer.withLauncher(folder.resolve(page.name())), environment), ports);
     }
 
-    private void write(Page page) throws IOException {
-        Terminal terminal = terminal(page);
-        for (Block block : page.blocks()) {
+    private void write(MarkdownPage page) throws IOException {
+        ShellTranscriptChecker terminal = terminal(page);
+        for (MarkdownCodeBlock block : page.blocks()) {
             Optional<String> name = block.fileName();
             if (block.runs() && name.isPresent()) {
                 Files.writeString(
@@ -103,7 +103,7 @@ final class ExamplesIT {
         if (typeErrors != null) {
             return typeErrors;
         }
-        Path client = Script.withNode("clients/typescript").folder();
+        Path client = CheckoutProcessRunner.withNode("clients/typescript").folder();
         Files.writeString(folder.resolve("package.json"), "{\"type\": \"module\"}");
         Files.writeString(
                 folder.resolve("typescript/package.json"), "{\"type\": \"module\", \"exports\": \"./index.js\"}");
@@ -112,7 +112,7 @@ final class ExamplesIT {
              "compilerOptions": {"noEmit": false, "rewriteRelativeImportExtensions": true, "noUnusedLocals": false,
                                  "typeRoots": ["%1$s/node_modules/@types"]}}
             """.formatted(client));
-        typeErrors = new Shell(folder)
+        typeErrors = new BashRunner(folder)
                 .run("'" + client + "/node_modules/.bin/tsc' --pretty false")
                 .printed();
         return typeErrors;
@@ -133,17 +133,17 @@ final class ExamplesIT {
         return pages.stream().map(page -> DynamicTest.dynamicTest(page.name(), () -> run(page)));
     }
 
-    private void run(Page page) throws IOException, InterruptedException {
-        List<Block> blocks = page.blocks().stream().filter(Block::runs).toList();
+    private void run(MarkdownPage page) throws IOException, InterruptedException {
+        List<MarkdownCodeBlock> blocks = page.blocks().stream().filter(MarkdownCodeBlock::runs).toList();
         String commands = blocks.stream()
                 .map(block -> block.is("ts") ? "node " : block.is("python") ? "python3 " : block.shell())
                 .collect(Collectors.joining());
-        PROGRAM.matcher(commands).results().forEach(each -> Script.require(each.group()));
+        PROGRAM.matcher(commands).results().forEach(each -> CheckoutProcessRunner.require(each.group()));
         if (commands.contains("node ")) {
             var _ = compile();
         }
         server.empty();
-        Terminal terminal = terminal(page);
+        ShellTranscriptChecker terminal = terminal(page);
         Optional<Process> redis =
                 commands.contains("-p " + REDIS_PORT) ? Optional.of(startRedis(terminal.shell())) : Optional.empty();
         try {
@@ -153,11 +153,11 @@ final class ExamplesIT {
         }
     }
 
-    private Process startRedis(Shell shell) throws IOException {
-        Script.require("redis-server");
+    private Process startRedis(BashRunner shell) throws IOException {
+        CheckoutProcessRunner.require("redis-server");
         Path log = shell.folder().resolve("redis.log");
         Process redis = shell.start("redis-server --bind 127.0.0.1 --save '' --port " + ports.get(REDIS_PORT), log);
-        await().atMost(Shell.TIME_MAX)
+        await().atMost(BashRunner.TIME_MAX)
                 .until(() -> !redis.isAlive() || Files.readString(log).contains("Ready to accept"));
         assertThat(redis.isAlive()).as(Files.readString(log)).isTrue();
         return redis;
@@ -165,11 +165,11 @@ final class ExamplesIT {
 
     @Test
     void otherOutputAndFailuresAreFound() {
-        Script.require("python3");
+        CheckoutProcessRunner.require("python3");
         for (String wrong :
                 List.of("```\n$ echo one\ntwo\n```", "```python\nprint(1)  # 2\n```", "```python\nexit(1)\n```")) {
 
-            Page page = Page.of("wrong", wrong);
+            MarkdownPage page = MarkdownPage.of("wrong", wrong);
             assertThatThrownBy(() -> {
                         write(page);
                         run(page);
@@ -182,14 +182,14 @@ final class ExamplesIT {
 
     @Test
     void routesCommandsAndSettingsOfAllPagesExist() {
-        Script.require("redis-cli");
-        Names names = new Names(server, new Shell(folder));
-        assertThat(Page.all().stream()
+        CheckoutProcessRunner.require("redis-cli");
+        KnownApiNames names = new KnownApiNames(server, new BashRunner(folder));
+        assertThat(MarkdownPage.all().stream()
                         .flatMap(page -> page.blocks().stream())
                         .flatMap(block -> names.unknownIn(block).stream()))
                 .isEmpty();
 
-        Page wrong = Page.of("wrong", """
+        MarkdownPage wrong = MarkdownPage.of("wrong", """
             ```sh
             curl localhost:15500/api/v1/queue5 -d '{"command": "kv.got"}'
             redis-cli -p 6380 HSTE a b c

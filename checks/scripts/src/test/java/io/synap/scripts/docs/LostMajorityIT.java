@@ -3,7 +3,7 @@ package io.synap.scripts.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.synap.scripts.Script;
+import io.synap.scripts.CheckoutProcessRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,21 +27,21 @@ final class LostMajorityIT {
 
     private final Map<String, Process> members = new HashMap<>();
     private final Map<String, Integer> respPorts = new HashMap<>();
-    private Terminal terminal;
-    private Shell shell;
+    private ShellTranscriptChecker terminal;
+    private BashRunner shell;
 
     @BeforeEach
     void configure() throws IOException {
-        Script.require("curl");
-        Script.require("redis-cli");
+        CheckoutProcessRunner.require("curl");
+        CheckoutProcessRunner.require("redis-cli");
         Path folder =
-                Server.withLauncher(Files.createTempDirectory(Files.createDirectories(Path.of("target")), "runbook")
+                DocsTestServer.withLauncher(Files.createTempDirectory(Files.createDirectories(Path.of("target")), "runbook")
                         .toAbsolutePath());
-        int http = Server.freePort();
+        int http = DocsTestServer.freePort();
         List<String> nodes = new ArrayList<>();
         for (String name : NAMES) {
-            nodes.add("'" + name + "@127.0.0.1:" + Server.freePort() + "'");
-            respPorts.put(name, Server.freePort());
+            nodes.add("'" + name + "@127.0.0.1:" + DocsTestServer.freePort() + "'");
+            respPorts.put(name, DocsTestServer.freePort());
         }
         for (String name : NAMES) {
             Files.writeString(folder.resolve(name + ".yml"), """
@@ -53,7 +53,7 @@ final class LostMajorityIT {
                 """.formatted(
                             name, name.equals("n1") ? http : 0, respPorts.get(name), nodes));
         }
-        shell = new Shell(
+        shell = new BashRunner(
                 folder,
                 Map.of(
                         "SYNAP_SERVER",
@@ -62,7 +62,7 @@ final class LostMajorityIT {
                         "off",
                         "SYNAP_JAVA_OPTS",
                         "-XX:TieredStopAtLevel=1"));
-        terminal = new Terminal(shell, Map.of(15500, http, 6380, Objects.requireNonNull(respPorts.get("n1"))));
+        terminal = new ShellTranscriptChecker(shell, Map.of(15500, http, 6380, Objects.requireNonNull(respPorts.get("n1"))));
     }
 
     @AfterEach
@@ -76,7 +76,7 @@ final class LostMajorityIT {
         assertThat(shell.run("./synap backup running --config n1.yml").printed())
                 .contains("this member hears no leader");
 
-        for (Block block : Page.read("docs/operations/lost-majority.md").blocks()) {
+        for (MarkdownCodeBlock block : MarkdownPage.read("docs/operations/lost-majority.md").blocks()) {
             type(block);
         }
 
@@ -100,7 +100,7 @@ final class LostMajorityIT {
             start(name);
         }
         awaitReply("n1", "SET orders 0", "OK");
-        await().atMost(Shell.TIME_MAX).until(() -> {
+        await().atMost(BashRunner.TIME_MAX).until(() -> {
             var _ = shell.run("./synap cluster drain n2 --to n1; ./synap cluster drain n3 --to n1");
             return redis("n1", "ROLE").startsWith("master");
         });
@@ -118,8 +118,8 @@ final class LostMajorityIT {
                 .contains("the member n1 runs");
     }
 
-    private void type(Block block) throws IOException {
-        for (Block.Typed typed : block.typed()) {
+    private void type(MarkdownCodeBlock block) throws IOException {
+        for (MarkdownCodeBlock.Typed typed : block.typed()) {
             Matcher server = START.matcher(typed.command());
             if (server.matches()) {
                 start(server.group(1));
@@ -127,7 +127,7 @@ final class LostMajorityIT {
                 terminal.type(block, typed);
             }
             if (typed.command().endsWith("SHUTDOWN")) {
-                await().atMost(Shell.TIME_MAX).until(() -> !process("n1").isAlive());
+                await().atMost(BashRunner.TIME_MAX).until(() -> !process("n1").isAlive());
             }
         }
     }
@@ -155,13 +155,13 @@ final class LostMajorityIT {
     }
 
     private void awaitLog(String name, String text) {
-        await().atMost(Shell.TIME_MAX)
+        await().atMost(BashRunner.TIME_MAX)
                 .until(() ->
                         Files.readString(shell.folder().resolve(name + ".log")).contains(text));
     }
 
     private void awaitReply(String name, String command, String reply) {
-        await().atMost(Shell.TIME_MAX)
+        await().atMost(BashRunner.TIME_MAX)
                 .untilAsserted(() -> assertThat(redis(name, command)).isEqualTo(reply));
     }
 }

@@ -2,7 +2,7 @@ package io.synap.scripts.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.scripts.Script;
+import io.synap.scripts.CheckoutProcessRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,25 +17,25 @@ final class TutorialIT {
 
     @Test
     void everyCommandAnswersAsPrinted() throws IOException {
-        Script.require("curl");
-        Script.require("redis-cli");
+        CheckoutProcessRunner.require("curl");
+        CheckoutProcessRunner.require("redis-cli");
         Path folder = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "tutorial")
                 .toAbsolutePath();
         String[] parts =
-                Files.readString(Script.CHECKOUT.resolve("docs/tutorial.md")).split(RESTART, -1);
+                Files.readString(CheckoutProcessRunner.CHECKOUT.resolve("docs/tutorial.md")).split(RESTART, -1);
         assertThat(parts).hasSize(2);
-        Page tutorial = Page.of("docs/tutorial.md", parts[0]);
+        MarkdownPage tutorial = MarkdownPage.of("docs/tutorial.md", parts[0]);
         assertThat(tutorial.blocks().stream().flatMap(block -> block.typed().stream()))
                 .hasSizeGreaterThan(15);
 
         // A reader comes from the README, with the same data.
-        type(folder, List.of(Page.read("README.md"), tutorial));
-        type(folder, List.of(Page.of("docs/tutorial.md after the restart", parts[1])));
+        type(folder, List.of(MarkdownPage.read("README.md"), tutorial));
+        type(folder, List.of(MarkdownPage.of("docs/tutorial.md after the restart", parts[1])));
     }
 
-    private static void type(Path folder, List<Page> pages) throws IOException {
-        try (Server server = Server.start(folder, "")) {
-            Terminal terminal = new Terminal(new Shell(folder, server.environment()), server.ports());
+    private static void type(Path folder, List<MarkdownPage> pages) throws IOException {
+        try (DocsTestServer server = DocsTestServer.start(folder, "")) {
+            ShellTranscriptChecker terminal = new ShellTranscriptChecker(new BashRunner(folder, server.environment()), server.ports());
             pages.forEach(page -> page.blocks().forEach(terminal::type));
             assertThat(server.stop()).isZero();
         }

@@ -1,4 +1,4 @@
-/** The key-value commands. Start with {@link io.synap.server.call.kv.KvFamily}. */
+/** The key-value commands. Start with {@link io.synap.server.call.kv.KvHandlerRegistry}. */
 @NullMarked
 package io.synap.server.call.kv;
 

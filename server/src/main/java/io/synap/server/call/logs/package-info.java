@@ -1,4 +1,4 @@
-/** The commands of log analysis, and when it runs. Start with {@link io.synap.server.call.logs.LogCalls}. */
+/** The commands of log analysis, and when it runs. Start with {@link io.synap.server.call.logs.LogAnalysisHandlers}. */
 @NullMarked
 package io.synap.server.call.logs;
 

@@ -1,11 +1,11 @@
 package io.synap.server.call.presence;
 
-import io.synap.server.call.LiveEvent;
+import io.synap.server.call.SubscriptionEvent;
 import io.synap.server.presence.PresenceChange;
-import io.synap.server.value.ValueOutput;
+import io.synap.server.value.ResultEncoder;
 
 /** {@code join} or {@code leave}: {@code {room, member, info, members}}. Confined to one event loop. */
-final class PresenceEvent extends LiveEvent {
+final class PresenceEvent extends SubscriptionEvent {
     private final String room;
     private final PresenceChange change;
 
@@ -16,9 +16,9 @@ final class PresenceEvent extends LiveEvent {
     }
 
     @Override
-    protected void members(ValueOutput out) {
+    protected void members(ResultEncoder out) {
         out.name("room").text(room).name("member").text(change.member().id());
-        MemberJson.info(out, change.member());
+        PresenceJsonWriter.info(out, change.member());
         out.name("members").number(change.members());
     }
 
@@ -26,7 +26,7 @@ final class PresenceEvent extends LiveEvent {
      * {@code presence}: {@code {room, members}}. Replaces events that were not sent; the client can request the list of
      * members.
      */
-    static final class Missed extends LiveEvent {
+    static final class Missed extends SubscriptionEvent {
         private final String room;
         private final int count;
 
@@ -42,7 +42,7 @@ final class PresenceEvent extends LiveEvent {
         }
 
         @Override
-        protected void members(ValueOutput out) {
+        protected void members(ResultEncoder out) {
             out.name("room").text(room).name("members").number(count);
         }
     }

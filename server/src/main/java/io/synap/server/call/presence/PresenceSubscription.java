@@ -1,16 +1,16 @@
 package io.synap.server.call.presence;
 
 import io.synap.protocol.operation.Bytes;
-import io.synap.server.call.Outlet;
-import io.synap.server.presence.Presence;
+import io.synap.server.call.SubscriptionSink;
+import io.synap.server.presence.PresenceService;
 import org.jspecify.annotations.Nullable;
 
 /** A subscriber that is a member of a room, watches its members, or both. Confined to its event loop. */
 public final class PresenceSubscription {
-    private final @Nullable PresenceView view;
-    private final Presence.@Nullable Hold hold;
+    private final @Nullable PresenceEventSender view;
+    private final PresenceService.@Nullable Hold hold;
 
-    private PresenceSubscription(@Nullable PresenceView view, Presence.@Nullable Hold hold) {
+    private PresenceSubscription(@Nullable PresenceEventSender view, PresenceService.@Nullable Hold hold) {
         this.view = view;
         this.hold = hold;
     }
@@ -18,17 +18,17 @@ public final class PresenceSubscription {
     /**
      * Joins the room or watches it.
      *
-     * @throws io.synap.protocol.error.SynapException as {@link Presence#join}; nothing was changed then
+     * @throws io.synap.protocol.error.SynapException as {@link PresenceService#join}; nothing was changed then
      */
     public static PresenceSubscription open(
-            PresenceFeeds feeds, Bytes room, Membership membership, boolean watching, Outlet outlet) {
-        PresenceView view = watching ? feeds.view(room, outlet) : null;
+            PresenceFanOutRegistry feeds, Bytes room, PresenceJoinRequest membership, boolean watching, SubscriptionSink sink) {
+        PresenceEventSender view = watching ? feeds.view(room, sink) : null;
         if (membership.member().isEmpty()) {
             return new PresenceSubscription(view, null);
         }
         boolean joined = false;
         try {
-            Presence.Hold hold = feeds.presence().join(room, membership.member(), membership.info());
+            PresenceService.Hold hold = feeds.presence().join(room, membership.member(), membership.info());
             joined = true;
             return new PresenceSubscription(view, hold);
         } finally {

@@ -1,4 +1,4 @@
-/** The commands on presence and its events. Start with {@link io.synap.server.call.presence.PresenceFamily}. */
+/** The commands on presence and its events. Start with {@link io.synap.server.call.presence.PresenceHandlerRegistry}. */
 @NullMarked
 package io.synap.server.call.presence;
 

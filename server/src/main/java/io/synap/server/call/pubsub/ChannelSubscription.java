@@ -4,16 +4,16 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.call.LiveSubscription;
-import io.synap.server.call.Outlet;
-import io.synap.server.pubsub.DropReason;
-import io.synap.server.pubsub.Message;
-import io.synap.server.pubsub.Pattern;
-import io.synap.server.pubsub.Subscriber;
-import io.synap.server.pubsub.Subscription;
-import io.synap.server.security.Domain;
-import io.synap.server.security.Identity;
-import io.synap.server.security.Rights;
-import io.synap.server.value.ValueOutput;
+import io.synap.server.call.SubscriptionSink;
+import io.synap.server.pubsub.MessageDropReason;
+import io.synap.server.pubsub.PubSubMessage;
+import io.synap.server.pubsub.ChannelPattern;
+import io.synap.server.pubsub.PubSubSubscriber;
+import io.synap.server.pubsub.PubSubSubscription;
+import io.synap.server.security.PermissionDomain;
+import io.synap.server.security.ClientIdentity;
+import io.synap.server.security.EffectivePermissions;
+import io.synap.server.value.ResultEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
@@ -26,7 +26,7 @@ import java.util.Map;
  * <p>Messages go to the client directly while it reads them; otherwise they wait here. Above a limit the subscription ends,
  * or the oldest messages are dropped and replaced by an event with their number.
  */
-final class ChannelSubscription implements LiveSubscription, Subscriber {
+final class ChannelSubscription implements LiveSubscription, PubSubSubscriber {
     /**
      * The arguments of the subscription.
      *
@@ -38,12 +38,12 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
     record Options(
             String id, List<String> topics, String group, int messagesMax, boolean dropOldest, boolean published) {}
 
-    private final ChannelSource source;
+    private final ChannelSubscriptionSource source;
     private final Options options;
-    private final Outlet outlet;
-    private final Identity client;
-    private final Map<String, Subscription> topics = new LinkedHashMap<>();
-    private final ArrayDeque<Message> waiting = new ArrayDeque<>();
+    private final SubscriptionSink sink;
+    private final ClientIdentity client;
+    private final Map<String, PubSubSubscription> topics = new LinkedHashMap<>();
+    private final ArrayDeque<PubSubMessage> waiting = new ArrayDeque<>();
     private long waitingBytes;
     /** The number of the first waiting message: all messages before it were sent or dropped. */
     private long gone;
@@ -56,11 +56,11 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
     private boolean closed;
     private volatile boolean full;
 
-    ChannelSubscription(ChannelSource source, Options options, Outlet outlet, Identity client) {
+    ChannelSubscription(ChannelSubscriptionSource source, Options options, SubscriptionSink sink, ClientIdentity client) {
         this.client = client;
         this.source = source;
         this.options = options;
-        this.outlet = outlet;
+        this.sink = sink;
     }
 
     /**
@@ -77,7 +77,7 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
                             source.hub()
                                     .subscribe(
                                             this,
-                                            Pattern.levels(topic),
+                                            ChannelPattern.levels(topic),
                                             options.group.isEmpty() ? null : options.group));
                 }
             }
@@ -92,15 +92,15 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
     }
 
     @Override
-    public boolean follows(Domain domain, byte[] name) {
-        return domain == Domain.PUBSUB && topics.containsKey(new String(name, StandardCharsets.UTF_8));
+    public boolean follows(PermissionDomain domain, byte[] name) {
+        return domain == PermissionDomain.PUBSUB && topics.containsKey(new String(name, StandardCharsets.UTF_8));
     }
 
     /** Removes topics and returns how many the subscription had. */
     int drop(List<String> names) {
         int found = 0;
         for (String name : names) {
-            Subscription subscription = topics.remove(name);
+            PubSubSubscription subscription = topics.remove(name);
             if (subscription != null) {
                 source.hub().unsubscribe(subscription);
                 found++;
@@ -110,7 +110,7 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
     }
 
     @Override
-    public void describe(ValueOutput out) {
+    public void describe(ResultEncoder out) {
         out.name("subscriber_id").text(options.id).name("topics").beginArray();
         topics.keySet().forEach(out::text);
         out.endArray().name("subscription_count").number(topics.size());
@@ -121,11 +121,11 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
 
     @Override
     public EventExecutor loop() {
-        return outlet.loop();
+        return sink.loop();
     }
 
     @Override
-    public Rights rights() {
+    public EffectivePermissions rights() {
         return client.rights();
     }
 
@@ -135,21 +135,21 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
     }
 
     @Override
-    public void receive(Message message, Subscription through) {
+    public void receive(PubSubMessage message, PubSubSubscription through) {
         // A message that matches several topics arrives several times in a row.
         if (closed || message.id() == lastId) {
             return;
         }
         lastId = message.id();
-        if (resumed && waiting.isEmpty() && outlet.room() > 0) {
+        if (resumed && waiting.isEmpty() && sink.capacity() > 0) {
             sendGap();
-            outlet.send(source.event(message, options.published));
+            sink.send(source.event(message, options.published));
         } else {
-            keep(message);
+            enqueue(message);
         }
     }
 
-    private void keep(Message message) {
+    private void enqueue(PubSubMessage message) {
         waiting.add(message);
         full = true;
         account(message.size());
@@ -167,7 +167,7 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
                 source.hub().slowConsumer();
             }
             take();
-            source.hub().dropped(DropReason.SUBSCRIBER_BUFFER, 1);
+            source.hub().dropped(MessageDropReason.SUBSCRIBER_BUFFER, 1);
             dropped++;
             gapBefore = gone;
         }
@@ -178,8 +178,8 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
         source.account(bytes);
     }
 
-    private Message take() {
-        Message message = waiting.remove();
+    private PubSubMessage take() {
+        PubSubMessage message = waiting.remove();
         gone++;
         account(-message.size());
         return message;
@@ -187,9 +187,9 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
 
     private void tooSlow(String why) {
         source.hub().slowConsumer();
-        source.hub().dropped(DropReason.SUBSCRIBER_BUFFER, waiting.size());
+        source.hub().dropped(MessageDropReason.SUBSCRIBER_BUFFER, waiting.size());
         close();
-        outlet.end(new SynapException(ErrorCode.SLOW_CONSUMER, ErrorCode.SLOW_CONSUMER.message() + ": " + why));
+        sink.end(new SynapException(ErrorCode.SLOW_CONSUMER, ErrorCode.SLOW_CONSUMER.message() + ": " + why));
     }
 
     @Override
@@ -215,7 +215,7 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
     /** Sends the number of dropped messages if they precede the next message. */
     private void sendGap() {
         if (dropped > 0 && gapBefore <= gone) {
-            outlet.send(new ChannelGap(dropped));
+            sink.send(new DroppedMessagesEvent(dropped));
             dropped = 0;
         }
     }
@@ -223,7 +223,7 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
     @Override
     public void flush() {
         if (!closed) {
-            outlet.flush(0);
+            sink.flush(0);
         }
     }
 
@@ -234,9 +234,9 @@ final class ChannelSubscription implements LiveSubscription, Subscriber {
         if (closed || (waiting.isEmpty() && dropped == 0)) {
             return;
         }
-        while (!closed && !waiting.isEmpty() && outlet.room() > 0) {
+        while (!closed && !waiting.isEmpty() && sink.capacity() > 0) {
             sendGap();
-            outlet.send(source.event(take(), options.published));
+            sink.send(source.event(take(), options.published));
         }
         if (!closed && waiting.isEmpty()) {
             sendGap();

@@ -1,5 +1,5 @@
 /**
- * The commands on channels. Reading order: {@link io.synap.server.call.pubsub.PubSubFamily}; {@code PubSubHandlers};
+ * The commands on channels. Reading order: {@link io.synap.server.call.pubsub.PubSubHandlerRegistry}; {@code PubSubHandlers};
  * {@code ChannelSubscriptionSource} and {@code ChannelSubscription}, which deliver messages to subscribers.
  */
 @NullMarked

@@ -1,11 +1,11 @@
 package io.synap.server.call.queue;
 
-import io.synap.engine.queue.Message;
-import io.synap.protocol.memory.Memory;
+import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.server.node.Access;
-import io.synap.server.value.Fields;
-import io.synap.server.value.Parameters;
+import io.synap.server.node.ShardAccessor;
+import io.synap.server.value.JsonObjectReader;
+import io.synap.server.value.RequestParameters;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param diedBeforeMillis in the node's time; 0 for no limit
  */
 record DeadLetterFilter(@Nullable DeathReason reason, String error, long diedFromMillis, long diedBeforeMillis) {
-    static DeadLetterFilter of(Parameters arguments, Access access) {
+    static DeadLetterFilter of(RequestParameters arguments, ShardAccessor access) {
         String reason = arguments.textOrNull("reason");
         String error = arguments.textOrNull("error");
         return new DeadLetterFilter(
@@ -31,22 +31,22 @@ record DeadLetterFilter(@Nullable DeathReason reason, String error, long diedFro
     private static DeathReason reason(String text) {
         DeathReason reason = DeathReason.ofText(text);
         if (reason == null) {
-            throw Fields.invalid("'reason' must be rejected, expired, max_deliveries or max_length");
+            throw JsonObjectReader.invalid("'reason' must be rejected, expired, max_deliveries or max_length");
         }
         return reason;
     }
 
-    private static long time(Parameters arguments, String name, Access access) {
+    private static long time(RequestParameters arguments, String name, ShardAccessor access) {
         long time = arguments.integer(name, 0);
         if (time < 0) {
-            throw Fields.invalid("'" + name + "' is negative");
+            throw JsonObjectReader.invalid("'" + name + "' is negative");
         }
         return time == 0 ? 0 : access.ofWall(time);
     }
 
     boolean matches(long letter) {
-        long died = Message.lastDiedMillis(letter);
-        return (reason == null || reason == Message.deathReason(letter))
+        long died = QueueMessageBlock.lastDiedMillis(letter);
+        return (reason == null || reason == QueueMessageBlock.deathReason(letter))
                 && died >= diedFromMillis
                 && (diedBeforeMillis == 0 || died < diedBeforeMillis)
                 && (error.isEmpty() || lastError(letter).contains(error));
@@ -54,6 +54,6 @@ record DeadLetterFilter(@Nullable DeathReason reason, String error, long diedFro
 
     private static String lastError(long letter) {
         return new String(
-                Memory.toArray(Message.lastError(letter), Message.lastErrorLength(letter)), StandardCharsets.UTF_8);
+                RawMemory.toArray(QueueMessageBlock.lastError(letter), QueueMessageBlock.lastErrorLength(letter)), StandardCharsets.UTF_8);
     }
 }

@@ -1,11 +1,11 @@
 package io.synap.server.call.queue;
 
 import io.netty.util.concurrent.Future;
-import io.synap.engine.family.Family;
-import io.synap.engine.queue.Message;
+import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.engine.queue.MessageState;
 import io.synap.engine.queue.Queue;
-import io.synap.protocol.Slots;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
@@ -13,20 +13,20 @@ import io.synap.protocol.operation.QueueCodec;
 import io.synap.server.call.CommandCall;
 import io.synap.server.call.CommandHandler;
 import io.synap.server.call.LiveSubscription;
-import io.synap.server.call.LogFull;
-import io.synap.server.call.Outlet;
+import io.synap.server.call.LogFullException;
+import io.synap.server.call.SubscriptionSink;
 import io.synap.server.limit.HeapLimit;
-import io.synap.server.node.Access;
-import io.synap.server.node.Deliveries;
-import io.synap.server.node.Deliveries.Delivery;
-import io.synap.server.node.ShardAwayException;
+import io.synap.server.node.ShardAccessor;
+import io.synap.server.node.UnackedDeliveryTracker;
+import io.synap.server.node.UnackedDeliveryTracker.Delivery;
+import io.synap.server.node.ShardNotServedException;
 import io.synap.server.node.ShardBusyException;
-import io.synap.server.node.ShardWatches;
-import io.synap.server.node.Waiters;
-import io.synap.server.queue.MessageCopies;
-import io.synap.server.queue.QueueCommands;
-import io.synap.server.socket.TimeSlices;
-import io.synap.server.value.ValueOutput;
+import io.synap.server.node.ShardMoveNotifier;
+import io.synap.server.node.BlockedClientRegistry;
+import io.synap.server.queue.MessageCopyBuffer;
+import io.synap.server.queue.QueueService;
+import io.synap.server.socket.EventLoopTimeSlices;
+import io.synap.server.value.ResultEncoder;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>All waiting consumers of a queue form a wait queue. A subscription is in the wait queue while it can take
  * messages, and moves to the end of the wait queue with each delivery. It leaves the wait queue while the client has
- * {@code prefetch} unacknowledged messages or does not read from its connection. {@link Deliveries} reports
+ * {@code prefetch} unacknowledged messages or does not read from its connection. {@link UnackedDeliveryTracker} reports
  * acknowledgements. It does not report leases that expire, so the subscription reads the queue when the next lease
  * should have expired.
  */
@@ -68,16 +68,16 @@ final class QueueSubscription implements LiveSubscription {
             int batch,
             long leaseMillis,
             boolean noAck,
-            QueueEvent.Form form) {}
+            QueueDeliveryEvent.Form form) {}
 
-    private final QueueSource source;
+    private final QueueSubscriptionSource source;
     private final Options options;
-    private final Outlet outlet;
+    private final SubscriptionSink sink;
     private final byte[] queue;
     private final int shard;
-    private final Deliveries.Holder unacknowledged;
-    private final ShardWatches.Watch watch;
-    private Waiters.@Nullable Waiter inLine;
+    private final UnackedDeliveryTracker.Holder unacknowledged;
+    private final ShardMoveNotifier.Watch watch;
+    private BlockedClientRegistry.@Nullable Waiter queuedWaiter;
     /** The next check for expired leases, at {@link #checkMillis}. */
     private @Nullable Future<?> check;
 
@@ -85,26 +85,26 @@ final class QueueSubscription implements LiveSubscription {
     private boolean waitsForLog;
     private boolean closed;
 
-    QueueSubscription(QueueSource source, Options options, Outlet outlet) {
+    QueueSubscription(QueueSubscriptionSource source, Options options, SubscriptionSink sink) {
         this.source = source;
         this.options = options;
-        this.outlet = outlet;
+        this.sink = sink;
         queue = options.queue.toArray();
-        shard = Slots.shardOf(queue);
-        unacknowledged = access().deliveries().open(queue, outlet.loop(), this::resume, this::checkAt);
+        shard = HashSlots.shardOf(queue);
+        unacknowledged = access().deliveries().open(queue, sink.loop(), this::resume, this::checkAt);
         // A subscription that is not waiting for messages must also learn that its shard has moved.
         // Its messages stay leased, so the client can still acknowledge them.
         watch = access().groups()
                 .watches()
-                .add(1L << shard, outlet.loop(), left -> end(ShardAwayException.moving(left)));
+                .add(1L << shard, sink.loop(), left -> end(ShardNotServedException.moving(left)));
     }
 
-    private Access access() {
+    private ShardAccessor access() {
         return source.store().commands().access();
     }
 
     @Override
-    public void describe(ValueOutput out) {
+    public void describe(ResultEncoder out) {
         source.describe(options, out);
     }
 
@@ -118,26 +118,26 @@ final class QueueSubscription implements LiveSubscription {
     }
 
     private void settle(CommandCall call, CommandHandler handler) {
-        call.about(source.store().queue.set(queue));
+        call.setMetricSubject(source.store().queue.set(queue));
         handler.handle(call);
     }
 
     /** Enters the wait queue if the client can take messages. */
     @Override
     public void resume() {
-        if (closed || inLine != null || waitsForLog || capacity() == 0) {
+        if (closed || queuedWaiter != null || waitsForLog || capacity() == 0) {
             return;
         }
         try {
             if (!source.queueExists(options)) {
                 throw new SynapException(ErrorCode.QUEUE_NOT_FOUND);
             }
-            Waiters.Waiter waiter =
-                    access().waiters().add(Family.Kind.QUEUE, List.of(queue), outlet.loop(), this::receive);
-            inLine = waiter;
+            BlockedClientRegistry.Waiter waiter =
+                    access().waiters().add(DataTypeStore.Kind.QUEUE, List.of(queue), sink.loop(), this::receive);
+            queuedWaiter = waiter;
             waiter.requeue();
         } catch (ShardBusyException busy) {
-            busy.whenFree(outlet.loop(), this::resume);
+            busy.whenFree(sink.loop(), this::resume);
         } catch (SynapException refused) {
             end(refused);
         }
@@ -150,12 +150,12 @@ final class QueueSubscription implements LiveSubscription {
             return 0;
         }
         int free = options.noAck ? options.prefetch : prefetch - unacknowledged.count();
-        return Math.min(free, outlet.room());
+        return Math.min(free, sink.capacity());
     }
 
-    private void leaveLine() {
-        Waiters.Waiter waiter = inLine;
-        inLine = null;
+    private void leaveWaitQueue() {
+        BlockedClientRegistry.Waiter waiter = queuedWaiter;
+        queuedWaiter = null;
         if (waiter != null) {
             waiter.cancel();
         }
@@ -168,7 +168,7 @@ final class QueueSubscription implements LiveSubscription {
         }
         int capacity = capacity();
         if (capacity == 0) {
-            leaveLine();
+            leaveWaitQueue();
             return false;
         }
         try {
@@ -177,7 +177,7 @@ final class QueueSubscription implements LiveSubscription {
             if (source.receive(options, most) > 0) {
                 deliver();
             }
-        } catch (LogFull full) {
+        } catch (LogFullException full) {
             waitForLog();
         } catch (ShardBusyException busy) {
             // The waiter tries again.
@@ -192,29 +192,29 @@ final class QueueSubscription implements LiveSubscription {
     }
 
     private void deliver() {
-        MessageCopies messages = source.store().receiver().messages();
+        MessageCopyBuffer messages = source.store().receiver().messages();
         if (!options.noAck) {
             for (int i = 0; i < messages.count(); i++) {
                 long message = messages.message(i);
-                unacknowledged.took(Message.id(message), Message.deliveryNumber(message));
+                unacknowledged.took(QueueMessageBlock.id(message), QueueMessageBlock.deliveryNumber(message));
             }
-            checkAt(Message.leaseDeadline(messages.message(0)));
+            checkAt(QueueMessageBlock.leaseDeadline(messages.message(0)));
         }
         // First, so that a message that is published in answer to these goes to the next waiter.
-        Waiters.Waiter waiter = inLine;
+        BlockedClientRegistry.Waiter waiter = queuedWaiter;
         if (waiter != null) {
             waiter.requeue();
         }
-        source.send(options, outlet);
+        source.send(options, sink);
         messages.clear();
-        outlet.flush(source.endBatch());
+        sink.flush(source.endBatch());
     }
 
     /** Leaves the wait queue while the log is full, since other consumers may not need the log. */
     private void waitForLog() {
-        leaveLine();
+        leaveWaitQueue();
         waitsForLog = true;
-        access().whenLogSpace(() -> outlet.loop().execute(() -> {
+        access().whenLogSpace(() -> sink.loop().execute(() -> {
             waitsForLog = false;
             resume();
         }));
@@ -230,7 +230,7 @@ final class QueueSubscription implements LiveSubscription {
         }
         checkMillis = millis;
         long wait = Math.max(CHECK_MILLIS_MIN, millis - access().now());
-        check = outlet.loop().schedule(this::checkNow, wait, TimeUnit.MILLISECONDS);
+        check = sink.loop().schedule(this::checkNow, wait, TimeUnit.MILLISECONDS);
     }
 
     private void checkNow() {
@@ -252,7 +252,7 @@ final class QueueSubscription implements LiveSubscription {
         }
         int to = Math.min(all.size(), from + SLICE);
         long[] deadlines = new long[to - from];
-        QueueStore store = source.store();
+        QueueServiceAdapter store = source.store();
         try {
             store.commands().read(store.queue.set(queue), found -> {
                 for (int i = from; i < to; i++) {
@@ -260,7 +260,7 @@ final class QueueSubscription implements LiveSubscription {
                 }
             });
         } catch (ShardBusyException busy) {
-            busy.whenFree(outlet.loop(), () -> check(all, from, earliest));
+            busy.whenFree(sink.loop(), () -> check(all, from, earliest));
             return;
         } catch (SynapException refused) {
             end(refused);
@@ -278,7 +278,7 @@ final class QueueSubscription implements LiveSubscription {
         }
         if (to < all.size()) {
             long soFar = first;
-            TimeSlices.next(outlet.loop(), () -> check(all, to, soFar));
+            EventLoopTimeSlices.next(sink.loop(), () -> check(all, to, soFar));
         } else if (first != Long.MAX_VALUE) {
             checkAt(first);
         }
@@ -288,14 +288,14 @@ final class QueueSubscription implements LiveSubscription {
     private static long deadline(Queue queue, Delivery delivery) {
         long message = queue.find(delivery.id());
         boolean leased = message != 0
-                && Message.state(message) == MessageState.LEASED
-                && Message.deliveryNumber(message) == delivery.number();
-        return leased ? Message.leaseDeadline(message) : 0;
+                && QueueMessageBlock.state(message) == MessageState.LEASED
+                && QueueMessageBlock.deliveryNumber(message) == delivery.number();
+        return leased ? QueueMessageBlock.leaseDeadline(message) : 0;
     }
 
     private void end(SynapException reason) {
         close();
-        outlet.end(reason);
+        sink.end(reason);
     }
 
     @Override
@@ -305,7 +305,7 @@ final class QueueSubscription implements LiveSubscription {
         }
         closed = true;
         watch.cancel();
-        leaveLine();
+        leaveWaitQueue();
         if (check != null) {
             check.cancel(false);
         }
@@ -317,20 +317,20 @@ final class QueueSubscription implements LiveSubscription {
         if (from >= all.size()) {
             return;
         }
-        QueueStore store = source.store();
-        QueueCommands commands = store.commands();
+        QueueServiceAdapter store = source.store();
+        QueueService commands = store.commands();
         int to = Math.min(all.size(), from + SLICE);
         try {
             access().tick();
             commands.beginNack(store.queue.set(queue), QueueCodec.LOST, null);
             all.subList(from, to).forEach(each -> commands.addDelivery(each.id(), each.number()));
-            store.ensureRoomForOperation();
+            store.ensureLogCapacityForOperation();
             var _ = commands.settle();
             access().endBatch();
-        } catch (LogFull | SynapException refused) {
+        } catch (LogFullException | SynapException refused) {
             LOG.debug("{} unacknowledged messages return to the queue when their leases expire", all.size() - from);
             return;
         }
-        TimeSlices.next(outlet.loop(), () -> release(all, to));
+        EventLoopTimeSlices.next(sink.loop(), () -> release(all, to));
     }
 }

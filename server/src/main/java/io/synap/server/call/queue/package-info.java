@@ -1,4 +1,4 @@
-/** The commands on queues. Start with {@link io.synap.server.call.queue.QueueFamily}. */
+/** The commands on queues. Start with {@link io.synap.server.call.queue.QueueHandlerRegistry}. */
 @NullMarked
 package io.synap.server.call.queue;
 

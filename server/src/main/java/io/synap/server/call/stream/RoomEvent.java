@@ -1,20 +1,20 @@
 package io.synap.server.call.stream;
 
-import io.synap.server.call.LiveEvent;
-import io.synap.server.call.stream.EventJson.Data;
-import io.synap.server.stream.EventBatch;
-import io.synap.server.value.ValueOutput;
+import io.synap.server.call.SubscriptionEvent;
+import io.synap.server.call.stream.EventJsonWriter.Data;
+import io.synap.server.stream.EventCopyBuffer;
+import io.synap.server.value.ResultEncoder;
 
-/** {@code event}: an event of a room in the form of {@link EventJson}. Confined to one event loop. */
-final class RoomEvent extends LiveEvent {
-    private final RoomReader reader;
+/** {@code event}: an event of a room in the form of {@link EventJsonWriter}. Confined to one event loop. */
+final class RoomEvent extends SubscriptionEvent {
+    private final RoomSliceReader reader;
     private final long slice;
-    private final RoomLabel room;
-    private final EventBatch batch;
+    private final RoomIdentity room;
+    private final EventCopyBuffer batch;
     private final int index;
     private final Data form;
 
-    RoomEvent(RoomReader reader, long slice, RoomLabel room, EventBatch batch, int index, Data form) {
+    RoomEvent(RoomSliceReader reader, long slice, RoomIdentity room, EventCopyBuffer batch, int index, Data form) {
         super("event", RoomCursor.text(room.epoch(), batch.offset(index)));
         this.reader = reader;
         this.slice = slice;
@@ -25,17 +25,17 @@ final class RoomEvent extends LiveEvent {
     }
 
     @Override
-    protected void members(ValueOutput out) {
+    protected void members(ResultEncoder out) {
         reader.json(slice).members(out, room, batch, index, form);
     }
 
     /** {@code gap}: {@code {room, from, to}}, the first and the last offset of events that the subscriber has missed. */
-    static final class Gap extends LiveEvent {
-        private final RoomLabel room;
+    static final class Gap extends SubscriptionEvent {
+        private final RoomIdentity room;
         private final long from;
         private final long to;
 
-        Gap(RoomLabel room, long from, long to) {
+        Gap(RoomIdentity room, long from, long to) {
             super("gap", RoomCursor.text(room.epoch(), to));
             this.room = room;
             this.from = from;
@@ -48,7 +48,7 @@ final class RoomEvent extends LiveEvent {
         }
 
         @Override
-        protected void members(ValueOutput out) {
+        protected void members(ResultEncoder out) {
             out.name("room")
                     .text(room.name())
                     .name("from")
@@ -59,10 +59,10 @@ final class RoomEvent extends LiveEvent {
     }
 
     /** {@code deleted}: {@code {room}}. */
-    static final class Deleted extends LiveEvent {
-        private final RoomLabel room;
+    static final class Deleted extends SubscriptionEvent {
+        private final RoomIdentity room;
 
-        Deleted(RoomLabel room) {
+        Deleted(RoomIdentity room) {
             super("deleted", null);
             this.room = room;
         }
@@ -73,7 +73,7 @@ final class RoomEvent extends LiveEvent {
         }
 
         @Override
-        protected void members(ValueOutput out) {
+        protected void members(ResultEncoder out) {
             out.name("room").text(room.name());
         }
     }

@@ -4,19 +4,19 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.call.LiveSubscription;
-import io.synap.server.call.Outlet;
+import io.synap.server.call.SubscriptionSink;
 import io.synap.server.call.presence.PresenceSubscription;
-import io.synap.server.call.stream.EventJson.Data;
-import io.synap.server.security.Domain;
-import io.synap.server.socket.TimeSlices;
-import io.synap.server.stream.RoomAudience;
-import io.synap.server.value.ValueOutput;
+import io.synap.server.call.stream.EventJsonWriter.Data;
+import io.synap.server.security.PermissionDomain;
+import io.synap.server.socket.EventLoopTimeSlices;
+import io.synap.server.stream.RoomSubscriberCounts;
+import io.synap.server.value.ResultEncoder;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A subscription to a room. Confined to its event loop.
  *
- * <p>A subscription that has reached the end of the room receives events from the {@link RoomTail}. Before that, it reads the
+ * <p>A subscription that has reached the end of the room receives events from the {@link RoomFanOut}. Before that, it reads the
  * room itself, as fast as its client receives.
  */
 final class RoomSubscription implements LiveSubscription {
@@ -34,20 +34,20 @@ final class RoomSubscription implements LiveSubscription {
             boolean recovered,
             @Nullable PresenceSubscription presence) {}
 
-    private final RoomTail tail;
-    private final Outlet outlet;
-    private final RoomAudience audience;
+    private final RoomFanOut tail;
+    private final SubscriptionSink sink;
+    private final RoomSubscriberCounts audience;
     private final Options options;
     private long next;
-    /** Index in the list of the {@link RoomTail}, which sets it. */
-    private int place;
+    /** Index in the list of the {@link RoomFanOut}, which sets it. */
+    private int listIndex;
 
     private boolean turning;
     private boolean closed;
 
-    RoomSubscription(RoomTail tail, Outlet outlet, RoomAudience audience, Options options, long next) {
+    RoomSubscription(RoomFanOut tail, SubscriptionSink sink, RoomSubscriberCounts audience, Options options, long next) {
         this.tail = tail;
-        this.outlet = outlet;
+        this.sink = sink;
         this.audience = audience;
         this.options = options;
         this.next = next;
@@ -59,17 +59,17 @@ final class RoomSubscription implements LiveSubscription {
         return next;
     }
 
-    int place() {
-        return place;
+    int listIndex() {
+        return listIndex;
     }
 
-    void place(int at) {
-        place = at;
+    void listIndex(int at) {
+        listIndex = at;
     }
 
     @Override
-    public void describe(ValueOutput out) {
-        RoomLabel label = tail.label();
+    public void describe(ResultEncoder out) {
+        RoomIdentity label = tail.label();
         out.name("room").text(label.name());
         if (!options.subscriber().isEmpty()) {
             out.name("subscriber_id").text(options.subscriber());
@@ -85,8 +85,8 @@ final class RoomSubscription implements LiveSubscription {
     }
 
     @Override
-    public boolean follows(Domain domain, byte[] name) {
-        return domain == Domain.STREAM && tail.key().equals(Bytes.of(name));
+    public boolean follows(PermissionDomain domain, byte[] name) {
+        return domain == PermissionDomain.STREAM && tail.key().equals(Bytes.of(name));
     }
 
     @Override
@@ -95,15 +95,15 @@ final class RoomSubscription implements LiveSubscription {
             options.presence().resume();
         }
         if (!closed && !turning && !tail.isCaughtUp(this)) {
-            turn();
+            catchUp();
         }
     }
 
-    private void turn() {
+    private void catchUp() {
         turning = false;
-        RoomReader reader = tail.reader();
+        RoomSliceReader reader = tail.reader();
         for (int slices = 0; !closed && slices < TURN_SLICES; slices++) {
-            int most = Math.min(outlet.room(), RoomReader.SLICE_EVENTS);
+            int most = Math.min(sink.capacity(), RoomSliceReader.SLICE_EVENTS);
             if (most <= 0) {
                 // The outlet calls resume() when it has capacity.
                 return;
@@ -114,7 +114,7 @@ final class RoomSubscription implements LiveSubscription {
             long awaited = reader.takeAwaited();
             skipTo(reader.trimmedTo());
             for (int i = 0; i < reader.count() && !closed; i++) {
-                outlet.send(reader.event(i, options.form()));
+                sink.send(reader.event(i, options.form()));
             }
             next = Math.max(next, reader.next());
             boolean more = reader.more();
@@ -125,20 +125,20 @@ final class RoomSubscription implements LiveSubscription {
             if (!more) {
                 tail.caughtUp(this);
             }
-            outlet.flush(awaited);
+            sink.flush(awaited);
             if (!more) {
                 return;
             }
         }
         if (!closed) {
             turning = true;
-            TimeSlices.next(outlet.loop(), this::turn);
+            EventLoopTimeSlices.next(sink.loop(), this::catchUp);
         }
     }
 
     /** Sends the slice that the fan-out has read, as far as the outlet has capacity. */
-    void take(RoomReader reader, long awaited) {
-        int room = outlet.room();
+    void take(RoomSliceReader reader, long awaited) {
+        int room = sink.capacity();
         boolean sent = skipTo(reader.trimmedTo());
         boolean behind = false;
         for (int i = 0; i < reader.count() && !closed && !behind; i++) {
@@ -148,14 +148,14 @@ final class RoomSubscription implements LiveSubscription {
             }
             if (room <= 0) {
                 // A second call, after which the outlet calls resume() when it has capacity.
-                room = outlet.room();
+                room = sink.capacity();
             }
             if (room <= 0) {
                 next = offset;
                 behind = true;
                 tail.fellBehind(this);
             } else {
-                outlet.send(reader.event(i, options.form()));
+                sink.send(reader.event(i, options.form()));
                 room--;
                 sent = true;
                 next = offset + 1;
@@ -165,7 +165,7 @@ final class RoomSubscription implements LiveSubscription {
             next = Math.max(next, reader.next());
         }
         if (sent && !closed) {
-            outlet.flush(awaited);
+            sink.flush(awaited);
         }
     }
 
@@ -174,15 +174,15 @@ final class RoomSubscription implements LiveSubscription {
         if (next >= trimmedTo) {
             return false;
         }
-        outlet.send(new RoomEvent.Gap(tail.label(), next, trimmedTo - 1));
+        sink.send(new RoomEvent.Gap(tail.label(), next, trimmedTo - 1));
         next = trimmedTo;
         return true;
     }
 
     void deleted(long awaited) {
         if (!closed) {
-            outlet.send(new RoomEvent.Deleted(tail.label()));
-            outlet.flush(awaited);
+            sink.send(new RoomEvent.Deleted(tail.label()));
+            sink.flush(awaited);
             end(new SynapException(ErrorCode.ROOM_NOT_FOUND));
         }
     }
@@ -190,7 +190,7 @@ final class RoomSubscription implements LiveSubscription {
     void end(SynapException reason) {
         if (!closed) {
             close();
-            outlet.end(reason);
+            sink.end(reason);
         }
     }
 

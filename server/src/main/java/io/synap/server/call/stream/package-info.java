@@ -1,6 +1,6 @@
 /**
  * The commands on rooms, their events and their shared groups, and subscriptions to rooms and topics. Begin with {@link
- * io.synap.server.call.stream.StreamFamily}.
+ * io.synap.server.call.stream.StreamHandlerRegistry}.
  */
 @NullMarked
 package io.synap.server.call.stream;

@@ -1,11 +1,11 @@
 package io.synap.server.collection.bits;
 
-import io.synap.engine.kv.Entry;
+import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
-import io.synap.server.collection.PrefixedException;
+import io.synap.server.collection.RespPrefixedException;
 import java.util.Arrays;
 
 /**
@@ -71,15 +71,15 @@ final class HyperLogLog {
      * @throws SynapException WRONG_TYPE if the entry has no such header
      */
     long storedCount(long entry) {
-        length = Entry.valueLength(entry);
-        Entry.copyValue(entry, 0, Math.min(length, HEADER_BYTES), start);
+        length = KeyValueEntry.valueLength(entry);
+        KeyValueEntry.copyValue(entry, 0, Math.min(length, HEADER_BYTES), start);
         if (length < HEADER_BYTES
-                || Memory.getInt(start) != MAGIC
+                || RawMemory.getInt(start) != MAGIC
                 || byteAt(4) > 1
                 || (isDense() && length != DENSE_BYTES)) {
             throw new SynapException(ErrorCode.WRONG_TYPE, "Key is not a valid HyperLogLog string value.");
         }
-        return Memory.getLong(start + 8);
+        return RawMemory.getLong(start + 8);
     }
 
     /**
@@ -89,13 +89,13 @@ final class HyperLogLog {
      */
     void load(long entry) {
         if (entry == 0) {
-            Memory.putLong(start, MAGIC | 1L << 32);
-            Memory.putLong(start + 8, 0);
+            RawMemory.putLong(start, MAGIC | 1L << 32);
+            RawMemory.putLong(start + 8, 0);
             length = putRun(HEADER_BYTES, 0, REGISTERS);
         } else {
             var _ = storedCount(entry);
             ensureIntact(length <= BYTES_MAX);
-            Entry.copyValue(entry, 0, length, start);
+            KeyValueEntry.copyValue(entry, 0, length, start);
         }
         if (!isDense()) {
             unpack();
@@ -120,7 +120,7 @@ final class HyperLogLog {
 
     private static void ensureIntact(boolean isIntact) {
         if (!isIntact) {
-            throw new PrefixedException(ErrorCode.WRONG_TYPE, "INVALIDOBJ", "Corrupted HLL object detected");
+            throw new RespPrefixedException(ErrorCode.WRONG_TYPE, "INVALIDOBJ", "Corrupted HLL object detected");
         }
     }
 
@@ -134,7 +134,7 @@ final class HyperLogLog {
     }
 
     private int denseValue(int index) {
-        return Memory.getUnsignedShort(start + denseOffset(index)) >>> denseShift(index) & 63;
+        return RawMemory.getUnsignedShort(start + denseOffset(index)) >>> denseShift(index) & 63;
     }
 
     /** Raises each of the maxima to the register with its index. */
@@ -148,7 +148,7 @@ final class HyperLogLog {
     /** Marks the count as outdated, and returns whether it was not. */
     boolean outdate() {
         int before = byteAt(OUTDATED_AT);
-        Memory.putByte(start + OUTDATED_AT, (byte) (before | 0x80));
+        RawMemory.putByte(start + OUTDATED_AT, (byte) (before | 0x80));
         return before < 0x80;
     }
 
@@ -166,7 +166,7 @@ final class HyperLogLog {
 
     void makeDense() {
         if (!isDense()) {
-            Memory.putByte(start + 4, (byte) 0);
+            RawMemory.putByte(start + 4, (byte) 0);
             length = DENSE_BYTES;
             for (int i = 0; i < REGISTERS; i++) {
                 putDense(i, unpacked[i]);
@@ -177,7 +177,7 @@ final class HyperLogLog {
     private void putDense(int index, int value) {
         long address = start + denseOffset(index);
         int shift = denseShift(index);
-        Memory.putShort(address, (short) ((Memory.getUnsignedShort(address) & ~(63 << shift)) | value << shift));
+        RawMemory.putShort(address, (short) ((RawMemory.getUnsignedShort(address) & ~(63 << shift)) | value << shift));
     }
 
     /** Splits the run of a register into up to three. Returns false if the string would become too long for this format. */
@@ -223,7 +223,7 @@ final class HyperLogLog {
 
     /** Moves the bytes from an offset on. */
     private void move(int from, int distance) {
-        Memory.copy(start + from, start + from + distance, length - from);
+        RawMemory.copy(start + from, start + from + distance, length - from);
         length += distance;
     }
 
@@ -234,9 +234,9 @@ final class HyperLogLog {
     /** Writes a run unless it is empty, and returns the offset after it. */
     private int putRun(int at, int value, int count) {
         if (count > SHORT_ZERO_RUN_MAX) {
-            Memory.putShort(start + at, Short.reverseBytes((short) (0x4000 | (count - 1))));
+            RawMemory.putShort(start + at, Short.reverseBytes((short) (0x4000 | (count - 1))));
         } else if (count > 0) {
-            Memory.putByte(start + at, (byte) ((value == 0 ? 0 : 0x80 | (value - 1) << 2) | (count - 1)));
+            RawMemory.putByte(start + at, (byte) ((value == 0 ? 0 : 0x80 | (value - 1) << 2) | (count - 1)));
         }
         return at + bytesOf(count);
     }
@@ -255,6 +255,6 @@ final class HyperLogLog {
     }
 
     private int byteAt(int offset) {
-        return Memory.getUnsignedByte(start + offset);
+        return RawMemory.getUnsignedByte(start + offset);
     }
 }

@@ -1,10 +1,10 @@
 package io.synap.server.collection.sorted;
 
-import io.synap.engine.kv.Items;
+import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.resp.DoubleText;
-import io.synap.server.collection.Arguments;
-import io.synap.server.collection.CollectionKeys;
-import io.synap.server.collection.Request;
+import io.synap.server.collection.CollectionArgumentParser;
+import io.synap.server.collection.CollectionAccessor;
+import io.synap.server.collection.RespCommandRequest;
 
 /** The arguments of a search for positions. Confined to one event loop. */
 final class GeoQuery {
@@ -64,7 +64,7 @@ final class GeoQuery {
     private double halfHeight;
 
     /** @param source is searched; which error comes first depends on it */
-    GeoQuery(Request request, Form form, Items source) {
+    GeoQuery(RespCommandRequest request, Form form, CollectionCursor source) {
         this.form = form;
         this.destination = form == Form.GEOSEARCHSTORE ? 1 : 0;
         if (form == Form.GEORADIUS || form == Form.GEORADIUS_RO) {
@@ -84,7 +84,7 @@ final class GeoQuery {
         sorted |= counted && !any;
     }
 
-    private boolean readFlag(Request request, int at) {
+    private boolean readFlag(RespCommandRequest request, int at) {
         if (request.is(at, "WITHDIST")) {
             withDistance = true;
         } else if (request.is(at, "WITHHASH")) {
@@ -105,7 +105,7 @@ final class GeoQuery {
     }
 
     /** Returns the number of arguments that it has read. */
-    private int readSearchOption(Request request, int at, Items source) {
+    private int readSearchOption(RespCommandRequest request, int at, CollectionCursor source) {
         int rest = request.count() - at - 1;
         if (request.is(at, "FROMMEMBER") && rest >= 1 && !hasPosition) {
             readMember(request, at + 1, source);
@@ -126,81 +126,81 @@ final class GeoQuery {
         return readOption(request, at);
     }
 
-    private int readOption(Request request, int at) {
+    private int readOption(RespCommandRequest request, int at) {
         boolean mayStore = form == Form.GEORADIUS || form == Form.GEORADIUSBYMEMBER;
         if (at + 1 < request.count() && request.is(at, "COUNT")) {
             counted = true;
             count = request.integer(at + 1);
             if (count <= 0) {
-                throw Arguments.error("COUNT must be > 0");
+                throw CollectionArgumentParser.error("COUNT must be > 0");
             }
         } else if (at + 1 < request.count() && mayStore) {
-            storesDistance = Arguments.isFirstOf(request, at, "STOREDIST", "STORE");
+            storesDistance = CollectionArgumentParser.isFirstOf(request, at, "STOREDIST", "STORE");
             destination = at + 1;
         } else {
-            throw Arguments.syntax();
+            throw CollectionArgumentParser.syntax();
         }
         return 2;
     }
 
-    private void readPosition(Request request, int at) {
+    private void readPosition(RespCommandRequest request, int at) {
         hasPosition = true;
-        longitude = SortedSetCommands.number(request, at);
-        latitude = SortedSetCommands.number(request, at + 1);
-        GeoCommands.check(longitude, latitude);
+        longitude = RespSortedSetCommands.number(request, at);
+        latitude = RespSortedSetCommands.number(request, at + 1);
+        RespGeoCommands.check(longitude, latitude);
     }
 
-    private void readMember(Request request, int at, Items source) {
+    private void readMember(RespCommandRequest request, int at, CollectionCursor source) {
         member = at;
-        if (CollectionKeys.find(request, source, member)) {
+        if (CollectionAccessor.find(request, source, member)) {
             longitude = Geohash.longitude(source.score());
             latitude = Geohash.latitude(source.score());
         } else if (source.size() > 0) {
-            throw Arguments.error("could not decode requested zset member");
+            throw CollectionArgumentParser.error("could not decode requested zset member");
         }
     }
 
-    private void readCircle(Request request, int at) {
+    private void readCircle(RespCommandRequest request, int at) {
         isCircle = true;
         halfWidth = length(request, at, "radius");
         halfHeight = halfWidth;
         if (halfWidth < 0) {
-            throw Arguments.error("radius cannot be negative");
+            throw CollectionArgumentParser.error("radius cannot be negative");
         }
-        unit = GeoCommands.unit(request, at + 1);
+        unit = RespGeoCommands.unit(request, at + 1);
     }
 
-    private void readBox(Request request, int at) {
+    private void readBox(RespCommandRequest request, int at) {
         isBox = true;
         halfWidth = length(request, at, "width") / 2;
         halfHeight = length(request, at + 1, "height") / 2;
         if (halfWidth < 0 || halfHeight < 0) {
-            throw Arguments.error("height or width cannot be negative");
+            throw CollectionArgumentParser.error("height or width cannot be negative");
         }
-        unit = GeoCommands.unit(request, at + 2);
+        unit = RespGeoCommands.unit(request, at + 2);
     }
 
-    private static double length(Request request, int at, String name) {
+    private static double length(RespCommandRequest request, int at, String name) {
         double length = DoubleText.parse(request.address(at), request.length(at));
         if (Double.isNaN(length)) {
-            throw Arguments.error("need numeric " + name);
+            throw CollectionArgumentParser.error("need numeric " + name);
         }
         return length;
     }
 
-    private void check(Request request) {
+    private void check(RespCommandRequest request) {
         if (destination > 0 && details() > 0) {
-            throw Arguments.error((form.isSearch() ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS")
+            throw CollectionArgumentParser.error((form.isSearch() ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS")
                     + " is not compatible with WITHDIST, WITHHASH and WITHCOORD options");
         }
         if (form.isSearch() && !hasPosition && member == 0) {
-            throw Arguments.error("exactly one of FROMMEMBER or FROMLONLAT can be specified for " + request.text(0));
+            throw CollectionArgumentParser.error("exactly one of FROMMEMBER or FROMLONLAT can be specified for " + request.text(0));
         }
         if (form.isSearch() && !isCircle && !isBox) {
-            throw Arguments.error("exactly one of BYRADIUS and BYBOX can be specified for " + request.text(0));
+            throw CollectionArgumentParser.error("exactly one of BYRADIUS and BYBOX can be specified for " + request.text(0));
         }
         if (any && !counted) {
-            throw Arguments.error("the ANY argument requires COUNT argument");
+            throw CollectionArgumentParser.error("the ANY argument requires COUNT argument");
         }
     }
 

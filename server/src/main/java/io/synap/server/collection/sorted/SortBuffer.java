@@ -1,20 +1,20 @@
 package io.synap.server.collection.sorted;
 
-import io.synap.engine.kv.Items;
-import io.synap.protocol.memory.Memory;
-import io.synap.server.collection.Members;
-import io.synap.server.collection.Steps;
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.server.collection.OffHeapMemberBuffer;
+import io.synap.server.collection.ResumableCommand;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.function.DoubleBinaryOperator;
 
 /**
  * The rows of a result outside the heap, which it sorts in steps. A row has a member, a score and further bytes, its detail. Confined to
- * one event loop; it must be closed. Its memory counts towards the limit of {@link Members}.
+ * one event loop; it must be closed. Its memory counts towards the limit of {@link OffHeapMemberBuffer}.
  */
 final class SortBuffer implements AutoCloseable {
     /** The order of rows with equal scores. Rows that are equal in this too keep their order. */
-    enum Ties {
+    enum TieBreak {
         UNCHANGED,
         BY_MEMBER,
         BY_DETAIL
@@ -23,13 +23,13 @@ final class SortBuffer implements AutoCloseable {
     /** A slot has the score and the address of a row. */
     private static final int SLOT_BYTES = 16;
 
-    private static final int MOVES_PER_STEP = 16 * Steps.ITEMS;
+    private static final int MOVES_PER_STEP = 16 * ResumableCommand.ITEMS;
 
     /** The greatest number of first rows for which {@link #mayBeAmong} keeps scores. */
     private static final int BEST_MAX = 1024;
 
     /** Two for each row: its member, then its score with its detail. A row is known by the address of its member. */
-    private final Members data = new Members();
+    private final OffHeapMemberBuffer data = new OffHeapMemberBuffer();
 
     private final PriorityQueue<Double> best = new PriorityQueue<>(Comparator.reverseOrder());
 
@@ -52,33 +52,33 @@ final class SortBuffer implements AutoCloseable {
     }
 
     /** Adds the member at a cursor. */
-    void add(Items item, double score) {
+    void add(CollectionCursor item, double score) {
         add(item, score, 0, 0);
     }
 
-    void add(Items item, double score, long detail, int length) {
-        Memory.copy(detail, add(item, score, length), length);
+    void add(CollectionCursor item, double score, long detail, int length) {
+        RawMemory.copy(detail, add(item, score, length), length);
     }
 
     /** Returns where the caller writes the detail. */
-    long add(Items item, double score, int detailLength) {
+    long add(CollectionCursor item, double score, int detailLength) {
         data.add(item.member(), item.memberLength());
         return addScore(score, detailLength);
     }
 
     private long addScore(double score, int detailLength) {
         long address = data.append(Double.BYTES + detailLength);
-        Memory.putLong(address, Double.doubleToRawLongBits(score));
+        RawMemory.putLong(address, Double.doubleToRawLongBits(score));
         return address + Double.BYTES;
     }
 
-    /** As {@link #add(Items, double)}, but if this method has added the member before, it combines the two scores. */
-    void merge(Items item, double score, DoubleBinaryOperator combine) {
+    /** As {@link #add(CollectionCursor, double)}, but if this method has added the member before, it combines the two scores. */
+    void merge(CollectionCursor item, double score, DoubleBinaryOperator combine) {
         if (data.addIfAbsent(item.member(), item.memberLength())) {
             var _ = addScore(score, 0);
         } else {
             long row = data.find(item.member(), item.memberLength());
-            Memory.putLong(Members.next(row), Double.doubleToRawLongBits(combine.applyAsDouble(score(row), score)));
+            RawMemory.putLong(OffHeapMemberBuffer.next(row), Double.doubleToRawLongBits(combine.applyAsDouble(score(row), score)));
         }
     }
 
@@ -100,19 +100,19 @@ final class SortBuffer implements AutoCloseable {
 
     /** The row at a place, once they are sorted. */
     long row(int place) {
-        return Memory.getLong(slot(place) + Double.BYTES);
+        return RawMemory.getLong(slot(place) + Double.BYTES);
     }
 
     static double score(long row) {
-        return number(Members.next(row));
+        return number(OffHeapMemberBuffer.next(row));
     }
 
     static long detail(long row) {
-        return Members.next(row) + Double.BYTES;
+        return OffHeapMemberBuffer.next(row) + Double.BYTES;
     }
 
     static double number(long address) {
-        return Double.longBitsToDouble(Memory.getLong(address));
+        return Double.longBitsToDouble(RawMemory.getLong(address));
     }
 
     private long slot(int place) {
@@ -120,7 +120,7 @@ final class SortBuffer implements AutoCloseable {
     }
 
     /** Does one step of sorting by score, after the last row was added. Returns whether the rows are in order. */
-    boolean sortSome(Ties ties, boolean descending) {
+    boolean sortSome(TieBreak ties, boolean descending) {
         int size = size();
         int moves = fillSlots(size);
         int sign = descending ? -1 : 1;
@@ -130,8 +130,8 @@ final class SortBuffer implements AutoCloseable {
             boolean isLeft = right >= stop || (left < middle && sign * compare(left, right, ties) <= 0);
             long from = slot(isLeft ? left++ : right++);
             long to = merged + (long) target++ * SLOT_BYTES;
-            Memory.putLong(to, Memory.getLong(from));
-            Memory.putLong(to + Double.BYTES, Memory.getLong(from + Double.BYTES));
+            RawMemory.putLong(to, RawMemory.getLong(from));
+            RawMemory.putLong(to + Double.BYTES, RawMemory.getLong(from + Double.BYTES));
             if (target == stop) {
                 beginMerge();
             }
@@ -146,15 +146,15 @@ final class SortBuffer implements AutoCloseable {
 
     private int fillSlots(int size) {
         if (block == 0 && size > 0) {
-            block = Members.allocate(2L * size * SLOT_BYTES);
+            block = OffHeapMemberBuffer.allocate(2L * size * SLOT_BYTES);
             slots = block;
             merged = slot(size);
         }
         int moves = 0;
         for (; filled < size && moves < MOVES_PER_STEP; moves++, filled++) {
-            long row = filled == 0 ? data.first() : Members.next(Members.next(row(filled - 1)));
-            Memory.putLong(slot(filled), Memory.getLong(Members.next(row)));
-            Memory.putLong(slot(filled) + Double.BYTES, row);
+            long row = filled == 0 ? data.first() : OffHeapMemberBuffer.next(OffHeapMemberBuffer.next(row(filled - 1)));
+            RawMemory.putLong(slot(filled), RawMemory.getLong(OffHeapMemberBuffer.next(row)));
+            RawMemory.putLong(slot(filled) + Double.BYTES, row);
         }
         return moves;
     }
@@ -171,7 +171,7 @@ final class SortBuffer implements AutoCloseable {
         right = target + run;
     }
 
-    private int compare(int one, int other, Ties ties) {
+    private int compare(int one, int other, TieBreak ties) {
         double score = number(slot(one));
         double otherScore = number(slot(other));
         if (score != otherScore) {
@@ -180,20 +180,20 @@ final class SortBuffer implements AutoCloseable {
         return switch (ties) {
             case UNCHANGED -> 0;
             case BY_MEMBER -> compareBytes(row(one), row(other), 0);
-            case BY_DETAIL -> compareBytes(Members.next(row(one)), Members.next(row(other)), Double.BYTES);
+            case BY_DETAIL -> compareBytes(OffHeapMemberBuffer.next(row(one)), OffHeapMemberBuffer.next(row(other)), Double.BYTES);
         };
     }
 
     private static int compareBytes(long one, long other, int skipped) {
-        int common = Math.min(Members.length(one), Members.length(other)) - skipped;
-        int order = Memory.compare(one + skipped, other + skipped, common);
-        return order == 0 ? Members.length(one) - Members.length(other) : order;
+        int common = Math.min(OffHeapMemberBuffer.length(one), OffHeapMemberBuffer.length(other)) - skipped;
+        int order = RawMemory.compare(one + skipped, other + skipped, common);
+        return order == 0 ? OffHeapMemberBuffer.length(one) - OffHeapMemberBuffer.length(other) : order;
     }
 
     @Override
     public void close() {
         if (block != 0) {
-            Members.free(block, 2L * size() * SLOT_BYTES);
+            OffHeapMemberBuffer.free(block, 2L * size() * SLOT_BYTES);
             block = 0;
         }
         data.close();

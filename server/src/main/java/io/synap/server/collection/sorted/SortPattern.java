@@ -1,18 +1,18 @@
 package io.synap.server.collection.sorted;
 
-import io.synap.engine.kv.Entry;
-import io.synap.engine.kv.Items;
-import io.synap.protocol.Slots;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.memory.Memory;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.ValueType;
-import io.synap.server.collection.Arguments;
-import io.synap.server.collection.CollectionKeys;
-import io.synap.server.collection.Request;
-import io.synap.server.node.Access;
-import io.synap.server.value.NativeText;
+import io.synap.server.collection.CollectionArgumentParser;
+import io.synap.server.collection.CollectionAccessor;
+import io.synap.server.collection.RespCommandRequest;
+import io.synap.server.node.ShardAccessor;
+import io.synap.server.value.NativeByteString;
 
 /**
  * A pattern of BY or GET in SORT. An element takes the place of its first star, which gives the name of a string, or of a hash if
@@ -33,7 +33,7 @@ record SortPattern(int argument, boolean isElement, int star, int arrow) {
     }
 
     /** @param option BY or GET, which precedes the argument */
-    static SortPattern parse(Request request, int argument, String option) {
+    static SortPattern parse(RespCommandRequest request, int argument, String option) {
         if (request.length(argument) > EncodedOperation.KEY_BYTES_MAX) {
             throw new SynapException(ErrorCode.KEY_TOO_LARGE);
         }
@@ -41,7 +41,7 @@ record SortPattern(int argument, boolean isElement, int star, int arrow) {
         int star = text.indexOf('*');
         int arrow = text.indexOf("->", star + 1);
         if (star >= 0 && request.needsOneSlot() && !hasSlotOfKey(request, argument, text, star)) {
-            throw Arguments.error(option
+            throw CollectionArgumentParser.error(option
                     + " option of SORT denied in Cluster mode when keys formed by the pattern may be in"
                     + " different slots.");
         }
@@ -50,13 +50,13 @@ record SortPattern(int argument, boolean isElement, int star, int arrow) {
     }
 
     /** Whether a hash tag before the star puts all names into the slot of the sorted key. */
-    private static boolean hasSlotOfKey(Request request, int argument, String text, int star) {
+    private static boolean hasSlotOfKey(RespCommandRequest request, int argument, String text, int star) {
         int open = text.indexOf('{');
         int close = text.indexOf('}', open + 1);
         return open >= 0
                 && close > open + 1
                 && close < star
-                && Slots.slotOf(request.address(argument), star) == Slots.slotOf(request.key(1), request.length(1));
+                && HashSlots.slotOf(request.address(argument), star) == HashSlots.slotOf(request.key(1), request.length(1));
     }
 
     /**
@@ -65,33 +65,33 @@ record SortPattern(int argument, boolean isElement, int star, int arrow) {
      * @param name space for the name of the key
      * @throws SynapException NO_PERMISSION if the client may not read that key
      */
-    void lookUp(CollectionKeys keys, Request request, long element, int length, NativeText name, Found found) {
+    void lookUp(CollectionAccessor keys, RespCommandRequest request, long element, int length, NativeByteString name, Found found) {
         if (star < 0 || length + arrow - 1L > EncodedOperation.KEY_BYTES_MAX) {
             found.value(element, isElement ? length : -1);
             return;
         }
         long pattern = request.address(argument);
         long key = name.reserve(length + arrow - 1);
-        Memory.copy(pattern, key, star);
-        Memory.copy(element, key + star, length);
-        Memory.copy(pattern + star + 1, key + star + length, arrow - star - 1L);
+        RawMemory.copy(pattern, key, star);
+        RawMemory.copy(element, key + star, length);
+        RawMemory.copy(pattern + star + 1, key + star + length, arrow - star - 1L);
         request.requireReadable(name);
-        Access access = request.access();
-        int shard = Slots.shardOf(key, name.length());
+        ShardAccessor access = request.access();
+        int shard = HashSlots.shardOf(key, name.length());
         access.begin(1L << shard);
         try {
             long entry = access.findLocked(key, name.length());
             int fieldLength = request.length(argument) - arrow - ARROW_BYTES;
-            if (entry == 0 || Entry.type(entry) != (fieldLength > 0 ? ValueType.HASH : ValueType.STRING)) {
+            if (entry == 0 || KeyValueEntry.type(entry) != (fieldLength > 0 ? ValueType.HASH : ValueType.STRING)) {
                 found.value(0, -1);
             } else if (fieldLength > 0) {
-                Items hash = keys.openAt(access, shard, entry);
+                CollectionCursor hash = keys.openAt(access, shard, entry);
                 boolean exists = hash.find(pattern + arrow + ARROW_BYTES, fieldLength);
                 found.value(exists ? hash.value() : 0, exists ? hash.valueLength() : -1);
             } else {
-                int valueLength = Entry.valueLength(entry);
+                int valueLength = KeyValueEntry.valueLength(entry);
                 long copy = access.scratch(valueLength);
-                Entry.copyValue(entry, 0, valueLength, copy);
+                KeyValueEntry.copyValue(entry, 0, valueLength, copy);
                 found.value(copy, valueLength);
             }
         } finally {

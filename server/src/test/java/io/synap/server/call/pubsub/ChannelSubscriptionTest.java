@@ -9,13 +9,13 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.Eventually;
-import io.synap.server.call.CallLimits;
-import io.synap.server.call.CallMetrics;
+import io.synap.server.call.CommandLimits;
+import io.synap.server.call.CommandMetricsRecorder;
 import io.synap.server.call.CommandRegistry;
-import io.synap.server.call.LiveSource;
-import io.synap.server.call.TestOutlet;
-import io.synap.server.pubsub.DropReason;
-import io.synap.server.pubsub.PubSub;
+import io.synap.server.call.SubscriptionSource;
+import io.synap.server.call.RecordingSubscriptionSink;
+import io.synap.server.pubsub.MessageDropReason;
+import io.synap.server.pubsub.PubSubService;
 import io.synap.server.pubsub.PubSubLimits;
 import io.synap.server.pubsub.PubSubMeter;
 import java.nio.charset.StandardCharsets;
@@ -32,16 +32,16 @@ import org.junit.jupiter.api.Timeout;
 /** Subscriptions to a real hub; the test's thread publishes. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class ChannelSubscriptionTest {
-    private final PubSub hub = new PubSub(new PubSubLimits(10, 64, 1 << 16), Clock.systemUTC(), () -> PubSubMeter.NONE);
+    private final PubSubService hub = new PubSubService(new PubSubLimits(10, 64, 1 << 16), Clock.systemUTC(), () -> PubSubMeter.NONE);
     private final EventExecutor loop = new DefaultEventExecutor();
-    private final LiveSource source = TestOutlet.on(
+    private final SubscriptionSource source = RecordingSubscriptionSink.on(
             loop,
-            () -> new PubSubFamily(
+            () -> new PubSubHandlerRegistry(
                             hub,
-                            new ChannelLimits(4, 10_000, false),
-                            CallLimits.DEFAULTS,
+                            new SlowSubscriberLimits(4, 10_000, false),
+                            CommandLimits.DEFAULTS,
                             new SplittableRandom(1),
-                            new CommandRegistry(CallMetrics.NONE))
+                            new CommandRegistry(CommandMetricsRecorder.NONE))
                     .livePaths()
                     .getFirst()
                     .source());
@@ -58,8 +58,8 @@ final class ChannelSubscriptionTest {
                     hub.message(bytes(channel), bytes(payload), payload.equals("h") ? Map.of("a", "b") : Map.of()));
         }
         // What has been handed over is there once the loop has come to this, and what it then flushes.
-        TestOutlet.on(loop, () -> 0);
-        TestOutlet.on(loop, () -> 0);
+        RecordingSubscriptionSink.on(loop, () -> 0);
+        RecordingSubscriptionSink.on(loop, () -> 0);
         return reached;
     }
 
@@ -67,15 +67,15 @@ final class ChannelSubscriptionTest {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private TestOutlet client(int room, String arguments) {
-        TestOutlet client = new TestOutlet(loop, room);
+    private RecordingSubscriptionSink client(int room, String arguments) {
+        RecordingSubscriptionSink client = new RecordingSubscriptionSink(loop, room);
         client.open(source, arguments);
         return client;
     }
 
     @Test
     void messagesAreTheJsonThatWasPublished() {
-        TestOutlet client = client(10, "{'channels':['a.b']}");
+        RecordingSubscriptionSink client = client(10, "{'channels':['a.b']}");
         assertThat(publish("a.b", "{\"x\":[1, 2]}", "plain", "h")).isEqualTo(3);
         hub.publish(hub.message(bytes("a.b"), new byte[] {(byte) 0xff}, Map.of()));
         Eventually.until(() -> client.events().size() == 4);
@@ -90,7 +90,7 @@ final class ChannelSubscriptionTest {
 
     @Test
     void aMessageThatSeveralTopicsMatchComesOnce() {
-        TestOutlet client = client(10, "{'channels':['a.b','a.*','a.>','other']}");
+        RecordingSubscriptionSink client = client(10, "{'channels':['a.b','a.*','a.>','other']}");
         publish("a.b", "one");
         publish("a.c", "two");
         publish("b", "none");
@@ -99,7 +99,7 @@ final class ChannelSubscriptionTest {
 
     @Test
     void aGroupSharesItsMessages() {
-        List<TestOutlet> clients = new ArrayList<>();
+        List<RecordingSubscriptionSink> clients = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             clients.add(client(100, "{'channels':['jobs'],'group':'g'}"));
         }
@@ -111,7 +111,7 @@ final class ChannelSubscriptionTest {
 
     @Test
     void whatCannotBeTakenWaitsInItsOrder() {
-        TestOutlet client = client(1, "{'channels':['a']}");
+        RecordingSubscriptionSink client = client(1, "{'channels':['a']}");
         publish("a", "1", "2", "3");
         assertThat(client.texts("payload")).containsExactly("1");
         client.give(1);
@@ -122,8 +122,8 @@ final class ChannelSubscriptionTest {
     }
 
     @Test
-    void whoIsTooSlowIsToldSoAndLetGo() {
-        TestOutlet client = client(0, "{'channels':['a']}");
+    void slowSubscriberIsNotifiedAndDropped() {
+        RecordingSubscriptionSink client = client(0, "{'channels':['a']}");
         publish("a", "1", "2", "3", "4");
         assertThat(client.reason()).isNull();
         publish("a", "5");
@@ -134,27 +134,27 @@ final class ChannelSubscriptionTest {
 
     @Test
     void bytesThatWaitHaveABoundToo() {
-        TestOutlet client = client(0, "{'channels':['a']}");
+        RecordingSubscriptionSink client = client(0, "{'channels':['a']}");
         publish("a", "x".repeat(6_000), "y".repeat(6_000));
         assertThat(client.reason()).isEqualTo(ErrorCode.SLOW_CONSUMER);
     }
 
     @Test
     void theOldestGiveWayAndTheGapIsWhereTheyWere() {
-        TestOutlet client = client(1, "{'channels':['a'],'policy':'drop-oldest','buffer':2}");
+        RecordingSubscriptionSink client = client(1, "{'channels':['a'],'policy':'drop-oldest','buffer':2}");
         publish("a", "1", "2", "3", "4", "5");
         client.give(10);
         publish("a", "6");
         assertThat(client.texts("type")).containsExactly("message", "gap", "message", "message", "message");
         assertThat(client.texts("payload")).containsExactly("1", "4", "5", "6");
         assertThat(client.texts("dropped")).containsExactly("2");
-        assertThat(hub.dropped(DropReason.SUBSCRIBER_BUFFER)).isEqualTo(2);
+        assertThat(hub.dropped(MessageDropReason.SUBSCRIBER_BUFFER)).isEqualTo(2);
     }
 
     /** It has lost all that waited, and then takes messages again: the group must not pass it over for ever. */
     @Test
     void whoTakesMessagesAgainIsNotFull() {
-        TestOutlet slow = client(0, "{'channels':['a'],'group':'g','policy':'drop-oldest','buffer':1}");
+        RecordingSubscriptionSink slow = client(0, "{'channels':['a'],'group':'g','policy':'drop-oldest','buffer':1}");
         publish("a", "x".repeat(12_000));
         slow.give(10);
         client(10, "{'channels':['a'],'group':'g'}");
@@ -164,7 +164,7 @@ final class ChannelSubscriptionTest {
 
     @Test
     void whatIsRefusedLeavesNothingBehind() {
-        TestOutlet client = new TestOutlet(loop, 10);
+        RecordingSubscriptionSink client = new RecordingSubscriptionSink(loop, 10);
         for (String arguments : List.of(
                 "{}",
                 "{'channels':[]}",

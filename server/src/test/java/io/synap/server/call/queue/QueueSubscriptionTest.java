@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import io.netty.util.concurrent.EventExecutor;
-import io.synap.engine.Engine;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
@@ -16,22 +16,22 @@ import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.server.Eventually;
-import io.synap.server.call.CallLimits;
-import io.synap.server.call.CallMetrics;
+import io.synap.server.call.CommandLimits;
+import io.synap.server.call.CommandMetricsRecorder;
 import io.synap.server.call.CommandRegistry;
-import io.synap.server.call.LiveSource;
+import io.synap.server.call.SubscriptionSource;
 import io.synap.server.call.LiveSubscription;
-import io.synap.server.call.TestCall;
-import io.synap.server.call.TestOutlet;
-import io.synap.server.completion.RedriveObserver;
-import io.synap.server.limit.TestHeap;
-import io.synap.server.node.Expiry;
+import io.synap.server.call.FakeCommandCall;
+import io.synap.server.call.RecordingSubscriptionSink;
+import io.synap.server.completion.RedriveStartListener;
+import io.synap.server.limit.FakeHeap;
+import io.synap.server.node.ExpirySweeper;
 import io.synap.server.node.MemoryBudget;
-import io.synap.server.node.Node;
-import io.synap.server.queue.MessageCopies;
-import io.synap.server.queue.QueueCommands;
+import io.synap.server.node.DataNode;
+import io.synap.server.queue.MessageCopyBuffer;
+import io.synap.server.queue.QueueService;
 import io.synap.server.queue.QueueLimits;
-import io.synap.server.value.NativeText;
+import io.synap.server.value.NativeByteString;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,37 +55,37 @@ import org.slf4j.LoggerFactory;
 final class QueueSubscriptionTest {
     private static final QueueLimits LIMITS = new QueueLimits(64 * 1024, 100);
 
-    private final Engine engine = new Engine(new EngineOptions(42, AccessTracking.NONE, 16 * 1024 * 1024));
-    private final Node node = new Node(
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 16 * 1024 * 1024));
+    private final DataNode node = new DataNode(
             engine,
             null,
             false,
             new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             Clock.systemUTC(),
             new SplittableRandom(1));
-    private final Expiry expiry = new Expiry(node, 10, 1000);
-    private final QueueCommands commands = new QueueCommands(node.newAccess(), LIMITS);
-    private final NativeText queue = new NativeText().set("jobs");
-    private final NativeText text = new NativeText();
+    private final ExpirySweeper expiry = new ExpirySweeper(node, 10, 1000);
+    private final QueueService commands = new QueueService(node.newAccess(), LIMITS);
+    private final NativeByteString queue = new NativeByteString().set("jobs");
+    private final NativeByteString text = new NativeByteString();
     private final List<Loop> loops = List.of(new Loop(), new Loop());
 
     /** An event loop with its own way to the queues. */
     private final class Loop {
         final EventExecutor executor = new DefaultEventExecutor();
-        final QueueFamily queues;
-        final LiveSource source;
+        final QueueHandlerRegistry queues;
+        final SubscriptionSource source;
 
         Loop() {
-            CommandRegistry registry = new CommandRegistry(CallMetrics.NONE);
-            queues = TestOutlet.on(
+            CommandRegistry registry = new CommandRegistry(CommandMetricsRecorder.NONE);
+            queues = RecordingSubscriptionSink.on(
                     executor,
-                    () -> new QueueFamily(
-                            node.newAccess(), LIMITS, CallLimits.DEFAULTS, RedriveObserver.NONE, registry));
+                    () -> new QueueHandlerRegistry(
+                            node.newAccess(), LIMITS, CommandLimits.DEFAULTS, RedriveStartListener.NONE, registry));
             source = queues.livePaths().getFirst().source();
         }
 
-        TestOutlet client(int room) {
-            return new TestOutlet(executor, room);
+        RecordingSubscriptionSink client(int room) {
+            return new RecordingSubscriptionSink(executor, room);
         }
     }
 
@@ -137,17 +137,17 @@ final class QueueSubscriptionTest {
 
     private List<Long> receive(int most) {
         commands.access().tick();
-        MessageCopies messages = new MessageCopies(commands);
+        MessageCopyBuffer messages = new MessageCopyBuffer(commands);
         text.set("other");
         commands.receive(queue, text, most, 30_000, false, messages);
         List<Long> ids = new ArrayList<>();
         for (int i = 0; i < messages.count(); i++) {
-            ids.add(Long.parseLong(MessageJson.id(messages.message(i))));
+            ids.add(Long.parseLong(QueueMessageJsonWriter.id(messages.message(i))));
         }
         return ids;
     }
 
-    private static void awaitIds(TestOutlet client, String... ids) {
+    private static void awaitIds(RecordingSubscriptionSink client, String... ids) {
         Eventually.until(() -> client.texts("message_id").size() >= ids.length);
         assertThat(client.texts("message_id")).containsExactly(ids);
     }
@@ -155,8 +155,8 @@ final class QueueSubscriptionTest {
     @Test
     void aFullHeapLowersThePrefetch() {
         publish(0, 30);
-        TestOutlet client = loops.getFirst().client(100);
-        try (TestHeap heap = new TestHeap()) {
+        RecordingSubscriptionSink client = loops.getFirst().client(100);
+        try (FakeHeap heap = new FakeHeap()) {
             heap.collected(61, 0);
             client.open(loops.getFirst().source, "{'queue':'jobs','consumer':'c'}");
             Eventually.until(() -> client.texts("message_id").size() >= 10);
@@ -170,7 +170,7 @@ final class QueueSubscriptionTest {
     @Test
     void whatIsThereAndWhatComesIsSent() {
         publish("one", "{\"a\":1}");
-        TestOutlet client = loops.getFirst().client(100);
+        RecordingSubscriptionSink client = loops.getFirst().client(100);
         client.open(loops.getFirst().source, "{'queue':'jobs','consumer':'c'}");
         awaitIds(client, "1", "2");
         publish("three");
@@ -184,17 +184,17 @@ final class QueueSubscriptionTest {
     @Test
     void thePrefetchLimitHoldsOnEveryWayToSettle() {
         publish(0, 10);
-        TestOutlet client = loops.getFirst().client(100);
+        RecordingSubscriptionSink client = loops.getFirst().client(100);
         LiveSubscription subscription =
                 client.open(loops.getFirst().source, "{'queue':'jobs','consumer':'c','prefetch':2}");
         awaitIds(client, "1", "2");
         ack(2);
         awaitIds(client, "1", "2", "3");
-        TestCall bare = new TestCall("{'message_id':'1'}");
+        FakeCommandCall bare = new FakeCommandCall("{'message_id':'1'}");
         client.run(() -> command(subscription, "ack", bare));
         assertThat(bare.answer()).isEqualTo("{'success':true}");
         awaitIds(client, "1", "2", "3", "4");
-        client.run(() -> command(subscription, "nack", new TestCall("{'message_id':'4','requeue':false}")));
+        client.run(() -> command(subscription, "nack", new FakeCommandCall("{'message_id':'4','requeue':false}")));
         awaitIds(client, "1", "2", "3", "4", "5");
         commands.beginExtend(queue, 60_000);
         commands.addDelivery(5, 1);
@@ -204,14 +204,14 @@ final class QueueSubscriptionTest {
         awaitIds(client, "1", "2", "3", "4", "5", "11");
     }
 
-    private static void command(LiveSubscription subscription, String name, TestCall call) {
+    private static void command(LiveSubscription subscription, String name, FakeCommandCall call) {
         Objects.requireNonNull(subscription.command(name)).handler().handle(call);
     }
 
     @Test
     void aLeaseThatEndsFreesItsPlace() {
         publish("a", "b");
-        TestOutlet client = loops.getFirst().client(100);
+        RecordingSubscriptionSink client = loops.getFirst().client(100);
         configure(Map.of(QueueSetting.BACKOFF_MIN_MILLIS, 60_000L));
         client.open(loops.getFirst().source, "{'queue':'jobs','consumer':'c','prefetch':1,'lease_ms':150}");
         awaitIds(client, "1", "2");
@@ -220,7 +220,7 @@ final class QueueSubscriptionTest {
     @Test
     void aLeaseThatIsShortenedFreesItsPlaceWhenItEnds() {
         publish("a", "b");
-        TestOutlet client = loops.getFirst().client(100);
+        RecordingSubscriptionSink client = loops.getFirst().client(100);
         configure(Map.of(QueueSetting.BACKOFF_MIN_MILLIS, 60_000L));
         client.open(loops.getFirst().source, "{'queue':'jobs','consumer':'c','prefetch':1,'lease_ms':600000}");
         awaitIds(client, "1");
@@ -233,7 +233,7 @@ final class QueueSubscriptionTest {
     @Test
     void nothingIsHandedOutWithoutRoom() {
         publish(0, 5);
-        TestOutlet client = loops.getFirst().client(0);
+        RecordingSubscriptionSink client = loops.getFirst().client(0);
         client.open(loops.getFirst().source, "{'queue':'jobs'}");
         assertThat(receive(1)).containsExactly(1L);
         client.give(2);
@@ -246,7 +246,7 @@ final class QueueSubscriptionTest {
     @Test
     void batchesShareAFrame() {
         publish(0, 7);
-        TestOutlet client = loops.getFirst().client(100);
+        RecordingSubscriptionSink client = loops.getFirst().client(100);
         client.open(loops.getFirst().source, "{'queue':'jobs','batch':3,'prefetch':5}");
         Eventually.until(() -> client.events().size() == 2);
         assertThat(client.events().stream().map(event -> event.get("messages").size()))
@@ -260,7 +260,7 @@ final class QueueSubscriptionTest {
     @Test
     void withoutAcksNothingIsInHand() {
         publish(0, 20);
-        TestOutlet client = loops.getFirst().client(100);
+        RecordingSubscriptionSink client = loops.getFirst().client(100);
         client.open(loops.getFirst().source, "{'queue':'jobs','no_ack':true,'prefetch':1}");
         Eventually.until(() -> client.events().size() == 20);
         assertThat(receive(1)).isEmpty();
@@ -268,8 +268,8 @@ final class QueueSubscriptionTest {
 
     @Test
     void subscribersTakeTurns() {
-        TestOutlet one = loops.getFirst().client(1000);
-        TestOutlet two = loops.getLast().client(1000);
+        RecordingSubscriptionSink one = loops.getFirst().client(1000);
+        RecordingSubscriptionSink two = loops.getLast().client(1000);
         one.open(loops.getFirst().source, "{'queue':'jobs','consumer':'one'}");
         two.open(loops.getLast().source, "{'queue':'jobs','consumer':'two'}");
         for (int i = 0; i < 20; i++) {
@@ -285,7 +285,7 @@ final class QueueSubscriptionTest {
         configure(Map.of(QueueSetting.MAX_DELIVERIES, 1L));
         publish(0, 600);
         for (int i = 0; i < 3; i++) {
-            TestOutlet client = loops.getFirst().client(1000);
+            RecordingSubscriptionSink client = loops.getFirst().client(1000);
             client.open(loops.getFirst().source, "{'queue':'jobs','prefetch':600,'batch':50,'lease_ms':600000}");
             Eventually.until(() -> client.events().size() == 12);
             client.close();
@@ -301,8 +301,8 @@ final class QueueSubscriptionTest {
     @Test
     void aQueueThatGoesEndsItsSubscriptions() {
         publish("a");
-        TestOutlet waiting = loops.getFirst().client(100);
-        TestOutlet full = loops.getFirst().client(100);
+        RecordingSubscriptionSink waiting = loops.getFirst().client(100);
+        RecordingSubscriptionSink full = loops.getFirst().client(100);
         full.open(loops.getFirst().source, "{'queue':'jobs','prefetch':1}");
         awaitIds(full, "1");
         waiting.open(loops.getFirst().source, "{'queue':'jobs'}");
@@ -317,7 +317,7 @@ final class QueueSubscriptionTest {
     @Test
     void aPausedQueueGoesOnWhenItIsResumed() {
         commands.pause(queue, true);
-        TestOutlet client = loops.getFirst().client(100);
+        RecordingSubscriptionSink client = loops.getFirst().client(100);
         client.open(loops.getFirst().source, "{'queue':'jobs'}");
         publish("a");
         assertThat(client.events()).isEmpty();
@@ -344,7 +344,7 @@ final class QueueSubscriptionTest {
                 60_000L));
         Set<String> acked = ConcurrentHashMap.newKeySet();
         AtomicInteger most = new AtomicInteger();
-        List<TestOutlet> clients = new ArrayList<>();
+        List<RecordingSubscriptionSink> clients = new ArrayList<>();
         int published = 0;
         for (int step = 0; step < 300; step++) {
             switch (random.nextInt(6)) {
@@ -360,22 +360,22 @@ final class QueueSubscriptionTest {
         clients.add(randomClient(new Random(seed), acked, most));
         int all = published;
         Eventually.until(() -> acked.size() == all);
-        clients.forEach(TestOutlet::close);
+        clients.forEach(RecordingSubscriptionSink::close);
         assertThat(most.get()).isLessThanOrEqualTo(0);
         publish(0, 50);
-        TestOutlet last = loops.getFirst().client(1000);
+        RecordingSubscriptionSink last = loops.getFirst().client(1000);
         last.open(loops.getFirst().source, "{'queue':'jobs','prefetch':40}");
         Eventually.until(() -> last.events().size() == 40);
     }
 
-    private TestOutlet randomClient(Random random, Set<String> acked, AtomicInteger most) {
+    private RecordingSubscriptionSink randomClient(Random random, Set<String> acked, AtomicInteger most) {
         Loop loop = loops.get(random.nextInt(2));
         Random own = new Random(random.nextLong());
         int prefetch = 1 + random.nextInt(10);
-        QueueCommands elsewhere = new QueueCommands(node.newAccess(), LIMITS);
-        NativeText name = new NativeText().set("jobs");
+        QueueService elsewhere = new QueueService(node.newAccess(), LIMITS);
+        NativeByteString name = new NativeByteString().set("jobs");
         Map<String, Long> inHand = new HashMap<>();
-        TestOutlet client = new TestOutlet(loop.executor, Integer.MAX_VALUE / 2, event -> {
+        RecordingSubscriptionSink client = new RecordingSubscriptionSink(loop.executor, Integer.MAX_VALUE / 2, event -> {
             for (JsonNode message : event.has("messages") ? event.get("messages") : List.of(event)) {
                 inHand.put(
                         message.get("message_id").textValue(),
@@ -394,7 +394,7 @@ final class QueueSubscriptionTest {
     }
 
     /** Settles one; true when it is in nobody's hand any more, be it because its lease had ended. */
-    private static boolean settle(QueueCommands commands, NativeText queue, String id, int how, Set<String> acked) {
+    private static boolean settle(QueueService commands, NativeByteString queue, String id, int how, Set<String> acked) {
         commands.access().tick();
         if (how == 0) {
             commands.beginNack(queue, 0, null);
@@ -412,17 +412,17 @@ final class QueueSubscriptionTest {
     @Test
     void anyCreditMayBeGivenAtFirst() {
         publish(0, 1);
-        TestOutlet none = loops.getFirst().client(0);
+        RecordingSubscriptionSink none = loops.getFirst().client(0);
         none.open(loops.getFirst().source, "{'queue':'jobs','credit':0}");
         none.give(1);
         awaitIds(none, "1");
-        TestOutlet much = loops.getFirst().client(1);
+        RecordingSubscriptionSink much = loops.getFirst().client(1);
         much.open(loops.getFirst().source, "{'queue':'jobs','credit':2147483647}");
     }
 
     @Test
     void aNameThatIsNoConsumersIsRefused() {
-        TestOutlet client = loops.getFirst().client(1);
+        RecordingSubscriptionSink client = loops.getFirst().client(1);
         for (String arguments : List.of(
                 "{'queue':'none'}",
                 "{'queue':'jobs','prefetch':0}",

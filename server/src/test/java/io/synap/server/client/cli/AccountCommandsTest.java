@@ -2,7 +2,7 @@ package io.synap.server.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.client.LiveServer;
+import io.synap.server.client.ClientServerFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,14 +13,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** Users and keys from the command line, from the first administrator on. */
 final class AccountCommandsTest {
     private static void replay(int port, Map<String, String> environment, String transcript) {
-        try (ScriptedLine shell = new ScriptedLine(port, environment)) {
+        try (CliTranscriptRunner shell = new CliTranscriptRunner(port, environment)) {
             assertThat(shell.replay(transcript)).isEqualTo(transcript);
         }
     }
 
     @Test
     void aServerGetsItsUsers(@TempDir Path folder) throws IOException {
-        try (LiveServer server = new LiveServer(folder)) {
+        try (ClientServerFixture server = new ClientServerFixture(folder)) {
             int port = server.port();
             replay(port, Map.of(), """
                 $ user add root --role admin
@@ -75,8 +75,8 @@ final class AccountCommandsTest {
             > one more staple
             Password changed successfully
             """);
-        try (ScriptedLine ann =
-                new ScriptedLine(port, Map.of("SYNAP_USER", "ann", "SYNAP_PASSWORD", "one more staple"))) {
+        try (CliTranscriptRunner ann =
+                new CliTranscriptRunner(port, Map.of("SYNAP_USER", "ann", "SYNAP_PASSWORD", "one more staple"))) {
             Path key =
                     Files.writeString(folder.resolve("key"), ann.run("key add ci --grant kv=read --expires 1d -q", ""));
             replay(port, Map.of(), """

@@ -2,7 +2,7 @@ package io.synap.server.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.client.LiveServer;
+import io.synap.server.client.ClientServerFixture;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -25,13 +25,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class FamilyCommandsTest {
-    private LiveServer server;
-    private ScriptedLine shell;
+    private ClientServerFixture server;
+    private CliTranscriptRunner shell;
 
     @BeforeAll
     void start(@TempDir Path folder) throws IOException {
-        server = new LiveServer(folder);
-        shell = new ScriptedLine(server.port());
+        server = new ClientServerFixture(folder);
+        shell = new CliTranscriptRunner(server.port());
     }
 
     @AfterAll

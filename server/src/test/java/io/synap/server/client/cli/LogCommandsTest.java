@@ -3,7 +3,7 @@ package io.synap.server.client.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.logs.LogServer;
+import io.synap.server.logs.LogServerFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,8 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The commands below {@code synap logs} that use a server. */
 @Timeout(120)
 class LogCommandsTest {
-    private static final LogServer SERVER = LogServer.shared();
-    private static final ScriptedLine SHELL = new ScriptedLine(SERVER.port());
+    private static final LogServerFixture SERVER = LogServerFixture.shared();
+    private static final CliTranscriptRunner SHELL = new CliTranscriptRunner(SERVER.port());
 
     private final String project = SERVER.newProject();
 
@@ -35,7 +35,7 @@ class LogCommandsTest {
 
     @Test
     void projectsAreManaged() {
-        String id = LogServer.newId();
+        String id = LogServerFixture.newId();
 
         assertThat(run("projects create " + id + " --keep-for 2d --keep-bytes 1MB"))
                 .isEqualTo("OK\n");

@@ -2,7 +2,7 @@ package io.synap.server.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.client.LiveServer;
+import io.synap.server.client.ClientServerFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -11,8 +11,8 @@ import org.junit.jupiter.api.io.TempDir;
 class PerformanceCommandsTest {
     @Test
     void recordedValuesAreComparedWithABaselineThatWasSet(@TempDir Path folder) throws IOException {
-        try (LiveServer server = new LiveServer(folder);
-                ScriptedLine shell = new ScriptedLine(server.port())) {
+        try (ClientServerFixture server = new ClientServerFixture(folder);
+                CliTranscriptRunner shell = new CliTranscriptRunner(server.port())) {
             shell.run("performance baselines set custom.job_seconds 187.5", "");
             shell.run("performance metrics record gauge temperature -3.5 --label room=a", "");
             for (int i = 0; i < 30; i++) {

@@ -1,0 +1,13 @@
+package io.synap.analysis.command;
+
+import java.io.IOException;
+
+/** Executes a {@link LogCommand}, on a thread that may wait. Thread-safe. */
+public interface LogCommandHandler {
+    /**
+     * Returns the answer. The code of a {@code SynapException} or a {@code SynapClientException} reaches the caller.
+     *
+     * @throws IOException if the body cannot be read; the caller gets MALFORMED
+     */
+    LogCommandReply handle(LogCommandRequest request) throws IOException;
+}

@@ -1,0 +1,143 @@
+package io.synap.bench;
+
+import io.synap.bench.report.ConsoleTable;
+import io.synap.bench.report.BenchmarkReport;
+import io.synap.bench.report.SuiteResults;
+import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.BenchmarkSuite;
+import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.SynapClusterLauncher;
+import io.synap.bench.server.SynapHome;
+import io.synap.bench.server.SynapLauncher;
+import io.synap.bench.system.ChildProcessRegistry;
+import io.synap.bench.system.MachineInfo;
+import io.synap.bench.system.CpuPinning;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** The options of all commands that measure, and the output of their results. */
+final class BenchmarkOptions {
+    private static final int ROUNDS = 3;
+
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec spec;
+
+    @Option(
+            names = "--rounds",
+            description = "The number of measurements per figure; the result is their median (default: 3, quick: 1).")
+    private @Nullable Integer rounds;
+
+    @Option(
+            names = "--quick",
+            description =
+                    "Do only a fraction of the work, to check that the benchmark runs; the figures are not reliable.")
+    private boolean quick;
+
+    @Option(names = "--set", paramLabel = "path=value", description = "A setting for the Synap server, in every row.")
+    private List<String> settings = List.of();
+
+    @Option(
+            names = "--work-dir",
+            defaultValue = "${sys:java.io.tmpdir}",
+            description =
+                    "The folder for the servers' data; the fsync rows measure its disk (default: ${DEFAULT-VALUE}).")
+    private Path workFolder;
+
+    @Mixin
+    private final ResultFileOptions outputs = new ResultFileOptions();
+
+    private final BenchmarkReport report = new BenchmarkReport();
+
+    @Option(
+            names = "--pin",
+            description =
+                    "Give half of the cores to the servers and half to the load generator. This is the default with"
+                            + " four cores or more.")
+    private boolean pin;
+
+    @Option(names = "--no-pin", description = "Let the servers and the load generator share all cores.")
+    private boolean noPin;
+
+    private @Nullable CpuPinning pinning;
+
+    /** picocli sets the fields. */
+    @SuppressWarnings("NullAway.Init")
+    BenchmarkOptions() {}
+
+    int rounds() {
+        return rounds != null ? rounds : quick ? 1 : ROUNDS;
+    }
+
+    boolean quick() {
+        return quick;
+    }
+
+    /** All processes and folders of a run; must be closed at its end. */
+    ChildProcessRegistry children() throws IOException, InterruptedException {
+        outputs.prepare();
+        ChildProcessRegistry children = new ChildProcessRegistry(workFolder, pinning()).closedAtExit();
+        pinning().pinThisProcess(children);
+        return children;
+    }
+
+    /** It is chosen once, because this process sees only the CPUs of the generator afterwards. */
+    private CpuPinning pinning() throws IOException {
+        if (pin && noPin) {
+            throw new ParameterException(spec.commandLine(), "--pin and --no-pin exclude each other");
+        }
+        if (pinning == null) {
+            try {
+                pinning = CpuPinning.choose(pin != noPin ? Boolean.valueOf(pin) : null);
+            } catch (IllegalArgumentException e) {
+                throw new ParameterException(spec.commandLine(), "--pin: " + e.getMessage(), e);
+            }
+        }
+        return pinning;
+    }
+
+    /** The Synap server, started with its launcher. */
+    BenchServerProvider ours(ChildProcessRegistry children) {
+        return new SynapLauncher(children, home(), settings);
+    }
+
+    /** Several Synap servers that form a cluster. */
+    BenchServerProvider cluster(ChildProcessRegistry children, int members) {
+        return new SynapClusterLauncher(children, home(), settings, members);
+    }
+
+    private Path home() {
+        return SynapHome.find()
+                .orElseThrow(() -> new ParameterException(
+                        spec.commandLine(), "the synap launcher was not found: set SYNAP_HOME to its folder"));
+    }
+
+    PrintWriter progress() {
+        return spec.commandLine().getErr();
+    }
+
+    /** Prints the results of a suite, and writes the files with all suites so far; returns the exit code. */
+    int publish(BenchmarkSuite suite, List<BenchmarkRowResult> rows, String peerVersions) throws IOException {
+        SuiteResults results = new SuiteResults(
+                MachineInfo.describe(peerVersions, workFolder, pinning(), Clock.systemUTC()), commandTyped(), rows);
+        PrintWriter out = spec.commandLine().getOut();
+        out.print(ConsoleTable.render(results));
+        out.flush();
+        report.add(suite, results);
+        outputs.write(report);
+        return results.failed() ? 1 : 0;
+    }
+
+    private String commandTyped() {
+        return "./synap bench "
+                + String.join(" ", spec.root().commandLine().getParseResult().originalArgs());
+    }
+}

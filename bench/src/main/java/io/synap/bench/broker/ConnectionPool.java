@@ -1,0 +1,128 @@
+package io.synap.bench.broker;
+
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Open connections that together publish or consume a given number of messages. It is used to fill a
+ * queue, and to measure publishing and consuming separately. Confined to the measuring thread.
+ */
+public final class ConnectionPool implements AutoCloseable {
+    private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+
+    private final int batch;
+    private final List<BrokerPublisher> publishers = new ArrayList<>();
+    private final List<BrokerConsumer> takers = new ArrayList<>();
+    private final ExecutorService threads;
+
+    private ConnectionPool(int size, int batch) {
+        this.batch = batch;
+        this.threads = Executors.newFixedThreadPool(size);
+    }
+
+    public static ConnectionPool of(
+            int publishers, int takers, int batch, ConnectionOpener<BrokerPublisher> publishing, ConnectionOpener<BrokerConsumer> taking)
+            throws IOException, InterruptedException {
+        ConnectionPool connectionPool = new ConnectionPool(Math.max(publishers, takers), batch);
+        try {
+            for (int i = 0; i < publishers; i++) {
+                connectionPool.publishers.add(publishing.connect());
+            }
+            for (int i = 0; i < takers; i++) {
+                connectionPool.takers.add(taking.connect());
+            }
+            return connectionPool;
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            connectionPool.close();
+            throw e;
+        }
+    }
+
+    /** Publishes this many messages; returns the nanoseconds until the last one is confirmed. */
+    public long publish(long count) throws IOException, InterruptedException {
+        List<Callable<Void>> shares = new ArrayList<>();
+        for (int i = 0; i < publishers.size(); i++) {
+            BrokerPublisher publisher = publishers.get(i);
+            long share = share(count, i, publishers.size());
+            shares.add(() -> {
+                for (long left = share; left > 0; left -= batch) {
+                    publisher.publish((int) Math.min(left, batch));
+                }
+                return null;
+            });
+        }
+        return timed(shares);
+    }
+
+    /**
+     * Takes this many messages, which must exist; returns the nanoseconds until the last one is acknowledged. The
+     * number must be a multiple of what all consumers together take at once.
+     */
+    public long take(long count) throws IOException, InterruptedException {
+        if (count % ((long) batch * takers.size()) != 0) {
+            throw new IllegalArgumentException(count + " is not a multiple of " + batch + " × " + takers.size());
+        }
+        List<Callable<Void>> shares = new ArrayList<>();
+        for (int i = 0; i < takers.size(); i++) {
+            BrokerConsumer taker = takers.get(i);
+            long share = share(count, i, takers.size());
+            shares.add(() -> {
+                takeShare(taker, share);
+                return null;
+            });
+        }
+        return timed(shares);
+    }
+
+    private void takeShare(BrokerConsumer taker, long share) throws IOException, InterruptedException {
+        long lastSeen = System.nanoTime();
+        for (long left = share; left > 0; ) {
+            int taken = taker.take();
+            left -= taken;
+            if (taken > 0) {
+                lastSeen = System.nanoTime();
+            } else if (System.nanoTime() - lastSeen > IDLE_NANOS_MAX) {
+                throw new MeasurementException(left + " expected messages did not arrive");
+            }
+        }
+    }
+
+    private static long share(long count, int index, int size) {
+        return count * (index + 1) / size - count * index / size;
+    }
+
+    private long timed(List<Callable<Void>> shares) throws IOException, InterruptedException {
+        long start = System.nanoTime();
+        try {
+            for (Future<Void> share : threads.invokeAll(shares)) {
+                share.get();
+            }
+        } catch (ExecutionException e) {
+            switch (e.getCause()) {
+                case IOException io -> throw io;
+                case MeasurementException unreal -> throw unreal;
+                case null, default -> throw new MeasurementException("the load failed: " + e.getCause(), e);
+            }
+        }
+        return System.nanoTime() - start;
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (BrokerPublisher publisher : publishers) {
+            publisher.close();
+        }
+        for (BrokerConsumer taker : takers) {
+            taker.close();
+        }
+        threads.close();
+    }
+}

@@ -1,0 +1,161 @@
+package io.synap.bench.broker;
+
+import io.synap.bench.load.LoadRequestEncoder;
+import io.synap.bench.system.MeasurementException;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+
+/**
+ * Sends sequential gRPC calls to etcd, with a minimal HTTP/2 (RFC 9113) client. A library for gRPC would take its CPU
+ * time from etcd's cores, while Synap is measured with a plain socket. Confined to one thread.
+ */
+final class EtcdConnection implements KeyWriteClient.Link {
+    private static final int READ_TIMEOUT_MILLIS = 60_000;
+    private static final byte[] PREFACE = BlockingRespConnection.ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+    private static final byte[] PUT = headers("Put");
+    private static final byte[] RANGE = headers("Range");
+
+    // The types of frames, and their flags.
+    private static final int DATA = 0;
+    private static final int HEADERS = 1;
+    private static final int RESET = 3;
+    private static final int SETTINGS = 4;
+    private static final int PING = 6;
+    private static final int GO_AWAY = 7;
+    private static final int WINDOW_UPDATE = 8;
+    private static final int END_STREAM = 1;
+    private static final int ACK = 1;
+    private static final int END_HEADERS = 4;
+
+    /** Enough for the answers of a run, so the window is opened only once. */
+    private static final int WINDOW_BYTES = 1 << 30;
+
+    /** A gRPC message begins with a flag and its length. */
+    private static final int PREFIX_BYTES = 5;
+
+    private final LoadRequestEncoder requests = new LoadRequestEncoder();
+    private final Socket socket;
+    private final DataInputStream in;
+    private final DataOutputStream out;
+    private int stream = -1;
+
+    EtcdConnection(int port) throws IOException {
+        socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        socket.setTcpNoDelay(true);
+        socket.setSoTimeout(READ_TIMEOUT_MILLIS);
+        in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+        out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
+        out.write(PREFACE);
+        frame(SETTINGS, 0, 0, new byte[0]);
+        frame(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(WINDOW_BYTES).array());
+    }
+
+    @Override
+    public void set(long number) throws IOException {
+        byte[] key = requests.keyBytes(number);
+        byte[] value = requests.valueBytes(number);
+        ByteArrayOutputStream request = new ByteArrayOutputStream();
+        request.write(1 << 3 | 2);
+        sized(request, key);
+        request.write(2 << 3 | 2);
+        sized(request, value);
+        var _ = call(PUT, request.toByteArray());
+    }
+
+    /** The number of all keys. */
+    long count() throws IOException {
+        // The fields key and range_end are "\0", which means all keys; count_only is true.
+        ByteBuffer answer = call(RANGE, new byte[] {1 << 3 | 2, 1, 0, 2 << 3 | 2, 1, 0, 9 << 3, 1});
+        // The field header comes first. The field count follows unless it is 0.
+        int header = answer.get(PREFIX_BYTES + 1);
+        long count = 0;
+        for (int at = PREFIX_BYTES + 2 + header + 1, shift = 0; at < answer.limit(); at++, shift += 7) {
+            count |= (long) (answer.get(at) & 0x7f) << shift;
+        }
+        return count;
+    }
+
+    private ByteBuffer call(byte[] headers, byte[] message) throws IOException {
+        stream += 2;
+        frame(HEADERS, END_HEADERS, stream, headers);
+        ByteBuffer data = ByteBuffer.allocate(PREFIX_BYTES + message.length);
+        frame(
+                DATA,
+                END_STREAM,
+                stream,
+                data.put((byte) 0).putInt(message.length).put(message).array());
+        out.flush();
+        ByteArrayOutputStream answer = new ByteArrayOutputStream();
+        boolean ended = false;
+        while (!ended) {
+            ended = readFrame(answer);
+        }
+        if (answer.size() == 0) {
+            // A call that fails has only headers.
+            throw new MeasurementException("etcd has answered with an error");
+        }
+        return ByteBuffer.wrap(answer.toByteArray());
+    }
+
+    /** Returns whether the call has ended. */
+    private boolean readFrame(ByteArrayOutputStream answer) throws IOException {
+        int lengthAndType = in.readInt();
+        int type = lengthAndType & 0xff;
+        int flags = in.readUnsignedByte();
+        in.skipNBytes(4);
+        byte[] payload = in.readNBytes(lengthAndType >>> 8);
+        if (type == RESET || type == GO_AWAY) {
+            throw new MeasurementException("etcd has ended a call without an answer");
+        } else if (type == DATA) {
+            answer.writeBytes(payload);
+        } else if ((type == SETTINGS || type == PING) && (flags & ACK) == 0) {
+            // It is sent with the next call.
+            frame(type, ACK, 0, type == PING ? payload : new byte[0]);
+        }
+        return type == HEADERS && (flags & END_STREAM) != 0;
+    }
+
+    private void frame(int type, int flags, int ofStream, byte[] payload) throws IOException {
+        out.writeInt(payload.length << 8 | type);
+        out.writeByte(flags);
+        out.writeInt(ofStream);
+        out.write(payload);
+    }
+
+    /** Literal fields without indexing (RFC 7541, section 6.2.2). */
+    private static byte[] headers(String method) {
+        String[][] fields = {
+            {":method", "POST"},
+            {":scheme", "http"},
+            {":path", "/etcdserverpb.KV/" + method},
+            {":authority", "localhost"},
+            {"content-type", "application/grpc"},
+            {"te", "trailers"}
+        };
+        ByteArrayOutputStream block = new ByteArrayOutputStream();
+        for (String[] field : fields) {
+            block.write(0);
+            sized(block, BlockingRespConnection.ascii(field[0]));
+            sized(block, BlockingRespConnection.ascii(field[1]));
+        }
+        return block.toByteArray();
+    }
+
+    /** Protobuf and HPACK both write fewer than 127 bytes after one byte with their number. */
+    private static void sized(ByteArrayOutputStream to, byte[] bytes) {
+        to.write(bytes.length);
+        to.writeBytes(bytes);
+    }
+
+    @Override
+    public void close() throws IOException {
+        socket.close();
+    }
+}

@@ -1,0 +1,177 @@
+package io.synap.bench.broker;
+
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * A connection to one member, in version 2 of Hazelcast's Open Binary Client Protocol. A message is a sequence of
+ * frames; each begins with its length and its flags. Confined to one thread.
+ */
+final class HazelcastMemberConnection implements AutoCloseable {
+    static final int LAST = 1 << 13;
+    static final int NO_PARTITION = -1;
+
+    private static final int UNFRAGMENTED = 3 << 14;
+    private static final int OPENS = 1 << 12;
+    private static final int CLOSES = 1 << 11;
+    private static final int NULL = 1 << 10;
+    private static final int HEAD_BYTES = 6;
+    /** The type, the id, and the partition. */
+    private static final int REQUEST_BYTES = 16;
+    /** The type, the id, and the number of backups. */
+    private static final int REPLY_BYTES = 13;
+
+    private static final int ERROR = 0;
+    private static final int AUTHENTICATE = 0x000100;
+    private static final int UUID_BYTES = 17;
+    private static final int PARTITION_COUNT_AT = 19;
+    // The places of the fields in the reply to AUTHENTICATE.
+    private static final int MEMBERS = 4;
+    private static final int PARTITIONS = 5;
+    private static final int OWNERS = 6;
+
+    /** A frame, or the frames between one that opens a structure and one that closes it. */
+    private record Field(ByteBuffer bytes, List<Field> fields) {}
+
+    private final BufferedConnection link;
+    private int flags;
+    private int id;
+
+    HazelcastMemberConnection(int port) throws IOException {
+        link = new BufferedConnection(port, ByteOrder.LITTLE_ENDIAN);
+    }
+
+    /** Logs in, and returns the port of each partition's owner; 0 for a partition that has none yet. */
+    int[] authenticate(UUID client) throws IOException {
+        link.out().put(BlockingRespConnection.ascii("CP2"));
+        // A UUID that is not null, version 1 of serialization, routing to all members, no routing to CP leaders.
+        begin(AUTHENTICATE, 0, NO_PARTITION, UUID_BYTES + 3)
+                .put((byte) 0)
+                .putLong(client.getMostSignificantBits())
+                .putLong(client.getLeastSignificantBits())
+                .put(new byte[] {1, 1, 0});
+        text("dev");
+        frame(0, NULL);
+        frame(0, NULL);
+        text("JVM");
+        text("5.7.0");
+        text("synap-bench");
+        frame(0, OPENS);
+        frame(0, CLOSES | LAST);
+        send();
+        ByteBuffer fixed = copy(reply());
+        if (fixed.get(0) != 0) {
+            throw new MeasurementException("Hazelcast refused the client with status " + fixed.get(0));
+        }
+        return owners(fixed.getInt(PARTITION_COUNT_AT), fields());
+    }
+
+    private static int[] owners(int partitionCount, List<Field> reply) {
+        Map<ByteBuffer, Integer> ports = new HashMap<>();
+        for (Field member : reply.get(MEMBERS).fields()) {
+            Field address = member.fields().get(1);
+            ports.put(
+                    member.fields().getFirst().bytes().slice(0, UUID_BYTES),
+                    address.fields().getFirst().bytes().getInt(0));
+        }
+        int[] owners = new int[partitionCount];
+        List<Field> lists = reply.get(PARTITIONS).fields();
+        for (int i = 0; i < lists.size(); i++) {
+            int port = ports.getOrDefault(reply.get(OWNERS).bytes().slice(i * UUID_BYTES, UUID_BYTES), 0);
+            for (ByteBuffer partitions = lists.get(i).bytes(); partitions.hasRemaining(); ) {
+                owners[partitions.getInt()] = port;
+            }
+        }
+        return owners;
+    }
+
+    /** Starts a request; the caller writes its fields of fixed size. */
+    ByteBuffer begin(int type, int id, int partition, int fixedBytes) {
+        return frame(REQUEST_BYTES + fixedBytes, UNFRAGMENTED)
+                .putInt(type)
+                .putLong(id)
+                .putInt(partition);
+    }
+
+    /** Starts a frame; the caller writes its content. */
+    ByteBuffer frame(int length, int flags) {
+        return link.out().putInt(HEAD_BYTES + length).putShort((short) flags);
+    }
+
+    private void text(String text) {
+        frame(text.length(), 0).put(BlockingRespConnection.ascii(text));
+    }
+
+    void send() throws IOException {
+        link.send();
+    }
+
+    /** Reads the first frame of the next reply, and returns the length of its fields, which {@link #take} reads. */
+    int reply() throws IOException {
+        int length = next();
+        ByteBuffer in = take(REPLY_BYTES);
+        int type = in.getInt();
+        id = (int) in.getLong();
+        BufferedConnection.skip(in, 1);
+        if (type == ERROR) {
+            BufferedConnection.skip(take(length - REPLY_BYTES), length - REPLY_BYTES);
+            // The first of a list of causes: its code, its class, its message.
+            List<Field> cause = fields().getFirst().fields().getFirst().fields();
+            throw new MeasurementException("Hazelcast answered %s: %s"
+                    .formatted(
+                            StandardCharsets.UTF_8.decode(cause.get(1).bytes()),
+                            StandardCharsets.UTF_8.decode(cause.get(2).bytes())));
+        }
+        return length - REPLY_BYTES;
+    }
+
+    /** The id of the request that the last reply belongs to. Replies come in any order. */
+    int id() {
+        return id;
+    }
+
+    /** Reads the head of the next frame, and returns the length of its content; 0 for null. */
+    int next() throws IOException {
+        ByteBuffer in = link.need(HEAD_BYTES);
+        int length = in.getInt() - HEAD_BYTES;
+        flags = in.getShort();
+        return length;
+    }
+
+    /** A buffer with this many bytes of the frame; the caller must read all of them. */
+    ByteBuffer take(int length) throws IOException {
+        return link.need(length);
+    }
+
+    private ByteBuffer copy(int length) throws IOException {
+        byte[] bytes = new byte[length];
+        take(length).get(bytes);
+        return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    /** Reads to the end of the structure, or of the message. */
+    private List<Field> fields() throws IOException {
+        List<Field> fields = new ArrayList<>();
+        while ((flags & LAST) == 0) {
+            ByteBuffer bytes = copy(next());
+            if ((flags & CLOSES) != 0) {
+                break;
+            }
+            fields.add(new Field(bytes, (flags & OPENS) != 0 ? fields() : List.of()));
+        }
+        return fields;
+    }
+
+    @Override
+    public void close() throws IOException {
+        link.close();
+    }
+}

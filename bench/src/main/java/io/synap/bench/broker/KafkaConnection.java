@@ -1,0 +1,242 @@
+package io.synap.bench.broker;
+
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.zip.CRC32C;
+
+/**
+ * A connection to the only partition of a topic, in Kafka's protocol. It uses versions of the requests that have no
+ * tagged fields, and record batches of format 2 without compression. Confined to one thread.
+ */
+final class KafkaConnection implements AutoCloseable {
+    /** The key of a request, and the version used. */
+    private enum Api {
+        PRODUCE(0, 3),
+        FETCH(1, 4),
+        LIST_OFFSETS(2, 1),
+        CREATE_TOPICS(19, 2);
+
+        private final short key;
+        private final short version;
+
+        Api(int key, int version) {
+            this.key = (short) key;
+            this.version = (short) version;
+        }
+    }
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final short NULL = -1;
+    private static final short ALL_REPLICAS = -1;
+    private static final int CONSUMER = -1;
+    private static final long LATEST = -1;
+    private static final short UNKNOWN_PARTITION = 3;
+    private static final short NOT_LEADER = 6;
+
+    // Places in a record batch.
+    private static final int LENGTH_AT = 8;
+    private static final int COUNTED_FROM = 12;
+    private static final int CHECKSUM_AT = 17;
+    private static final int CHECKED_FROM = 21;
+    private static final int COUNT_AT = 57;
+    private static final int BATCH_HEAD_BYTES = 61;
+    /** A record without its offset delta: attributes, time, no key, the value with its length, no headers. */
+    private static final int RECORD_BYTES = 3 + 2 + BenchmarkPayload.BYTES + 1;
+    /** The same with its own length and the largest offset delta of a batch. */
+    private static final int RECORD_BYTES_MAX = 2 + RECORD_BYTES + 2;
+
+    private final BufferedConnection link;
+    private final byte[] topic;
+    private final byte[] payload = BenchmarkPayload.copy();
+    private final CRC32C checksum = new CRC32C();
+    private long next;
+
+    KafkaConnection(int port, String topic) throws IOException {
+        this.link = new BufferedConnection(port, ByteOrder.BIG_ENDIAN);
+        this.topic = BlockingRespConnection.ascii(topic);
+    }
+
+    /** Creates the topic with one partition and one replica, and waits until the broker leads it. */
+    void create() throws IOException {
+        // No assignments and no settings; not only a validation.
+        topic(begin(Api.CREATE_TOPICS)).putInt(1).putShort((short) 1).putInt(0).putInt(0);
+        link.out().putInt((int) TIMEOUT.toMillis()).put((byte) 0);
+        ByteBuffer reply = call();
+        BufferedConnection.skip(reply, 2 * Integer.BYTES + Short.BYTES + topic.length);
+        requireSuccess(reply.getShort(), Api.CREATE_TOPICS);
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        short error = askForEnd().getShort();
+        while ((error == UNKNOWN_PARTITION || error == NOT_LEADER) && System.nanoTime() - deadline < 0) {
+            LockSupport.parkNanos(RETRY_NANOS);
+            error = askForEnd().getShort();
+        }
+        requireSuccess(error, Api.LIST_OFFSETS);
+    }
+
+    /** The offset that the next record gets. */
+    long end() throws IOException {
+        ByteBuffer reply = askForEnd();
+        requireSuccess(reply.getShort(), Api.LIST_OFFSETS);
+        BufferedConnection.skip(reply, Long.BYTES);
+        return reply.getLong();
+    }
+
+    private ByteBuffer askForEnd() throws IOException {
+        partition(begin(Api.LIST_OFFSETS).putInt(CONSUMER)).putLong(LATEST);
+        return afterPartition(call());
+    }
+
+    /** Appends one batch, and waits for its acknowledgement. */
+    void produce(int count) throws IOException {
+        ByteBuffer out =
+                begin(Api.PRODUCE).putShort(NULL).putShort(ALL_REPLICAS).putInt((int) TIMEOUT.toMillis());
+        int start = partition(out).putInt(0).position();
+        long now = System.currentTimeMillis();
+        // The base offset, the length, the leader's epoch, the format, the checksum, the attributes.
+        out.putLong(0).putInt(0).putInt(-1).put((byte) 2).putInt(0).putShort((short) 0);
+        // The last offset delta, the first and the last time; no producer id, epoch and sequence.
+        out.putInt(count - 1)
+                .putLong(now)
+                .putLong(now)
+                .putLong(-1)
+                .putShort(NULL)
+                .putInt(-1)
+                .putInt(count);
+        for (int i = 0; i < count; i++) {
+            putVarint(out, RECORD_BYTES + (i < 64 ? 1 : 2));
+            out.put((byte) 0).put((byte) 0);
+            putVarint(out, i);
+            putVarint(out, NULL);
+            putVarint(out, payload.length);
+            out.put(payload).put((byte) 0);
+        }
+        int length = out.position() - start;
+        checksum.reset();
+        checksum.update(out.slice(start + CHECKED_FROM, length - CHECKED_FROM));
+        out.putInt(start - Integer.BYTES, length).putInt(start + LENGTH_AT, length - COUNTED_FROM);
+        out.putInt(start + CHECKSUM_AT, (int) checksum.getValue());
+        requireSuccess(afterPartition(call()).getShort(), Api.PRODUCE);
+    }
+
+    /**
+     * Reads the next records, and starts again after the last one. The broker returns whole batches: as many as have
+     * this number of records together, but at least one.
+     */
+    int fetch(int count) throws IOException {
+        int bytesMax = BATCH_HEAD_BYTES + count * RECORD_BYTES_MAX;
+        // No wait, no minimum, and the isolation level "read uncommitted".
+        ByteBuffer out = begin(Api.FETCH)
+                .putInt(CONSUMER)
+                .putInt(0)
+                .putInt(0)
+                .putInt(bytesMax)
+                .put((byte) 0);
+        partition(out).putLong(next).putInt(bytesMax);
+        ByteBuffer reply = call();
+        BufferedConnection.skip(reply, Integer.BYTES);
+        requireSuccess(afterPartition(reply).getShort(), Api.FETCH);
+        long end = reply.getLong();
+        // The last stable offset, no aborted transactions, and the length of the rest.
+        BufferedConnection.skip(reply, Long.BYTES + 2 * Integer.BYTES);
+        int read = 0;
+        // The last batch may be cut off.
+        while (reply.remaining() >= BATCH_HEAD_BYTES
+                && reply.remaining() >= COUNTED_FROM + reply.getInt(reply.position() + LENGTH_AT)) {
+            read += batch(reply);
+        }
+        next = next < end ? next : 0;
+        return read;
+    }
+
+    private int batch(ByteBuffer in) {
+        if (in.getLong(in.position()) != next) {
+            throw new MeasurementException("Kafka returned offset " + in.getLong(in.position()) + " for " + next);
+        }
+        int count = in.getInt(in.position() + COUNT_AT);
+        BufferedConnection.skip(in, BATCH_HEAD_BYTES);
+        for (int i = 0; i < count; i++) {
+            int end = varint(in) + in.position();
+            BufferedConnection.skip(in, 1);
+            // The time, the offset delta, and the length of no key.
+            for (int field = 0; field < 3; field++) {
+                var _ = varint(in);
+            }
+            int length = varint(in);
+            BenchmarkPayload.require(in.array(), in.arrayOffset() + in.position(), length);
+            in.position(end);
+        }
+        next += count;
+        return count;
+    }
+
+    /** Writes the header: the length, the request, the correlation id, and no client id. */
+    private ByteBuffer begin(Api api) {
+        return link.out()
+                .putInt(0)
+                .putShort(api.key)
+                .putShort(api.version)
+                .putInt(0)
+                .putShort(NULL);
+    }
+
+    /** Starts an array of one topic. */
+    private ByteBuffer topic(ByteBuffer out) {
+        return out.putInt(1).putShort((short) topic.length).put(topic);
+    }
+
+    private ByteBuffer partition(ByteBuffer out) {
+        return topic(out).putInt(1).putInt(0);
+    }
+
+    /** Skips what {@link #partition} writes, which replies repeat. */
+    private ByteBuffer afterPartition(ByteBuffer reply) {
+        BufferedConnection.skip(reply, 3 * Integer.BYTES + Short.BYTES + topic.length);
+        return reply;
+    }
+
+    /** Sends the request, and returns the reply after its correlation id. */
+    private ByteBuffer call() throws IOException {
+        link.out().putInt(0, link.out().position() - Integer.BYTES);
+        link.send();
+        int length = link.need(Integer.BYTES).getInt();
+        ByteBuffer in = link.need(length);
+        ByteBuffer reply = in.slice(in.position(), length).position(Integer.BYTES);
+        BufferedConnection.skip(in, length);
+        return reply;
+    }
+
+    private static void requireSuccess(short error, Api api) {
+        if (error != 0) {
+            throw new MeasurementException("Kafka answered " + api + " with error code " + error);
+        }
+    }
+
+    private static void putVarint(ByteBuffer out, int value) {
+        int rest = (value << 1) ^ (value >> 31);
+        for (; rest >= 0x80; rest >>>= 7) {
+            out.put((byte) (rest | 0x80));
+        }
+        out.put((byte) rest);
+    }
+
+    private static int varint(ByteBuffer in) {
+        int value = 0;
+        byte next = -1;
+        for (int shift = 0; next < 0; shift += 7) {
+            next = in.get();
+            value |= (next & 0x7f) << shift;
+        }
+        return (value >>> 1) ^ -(value & 1);
+    }
+
+    @Override
+    public void close() throws IOException {
+        link.close();
+    }
+}

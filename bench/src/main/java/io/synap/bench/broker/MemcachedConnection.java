@@ -1,0 +1,108 @@
+package io.synap.bench.broker;
+
+import io.synap.bench.load.LoadRequestEncoder;
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+
+/** The text protocol of memcached: pipelines of {@code set}, and one {@code get} for many keys. Confined to one thread. */
+final class MemcachedConnection extends KvConnection {
+    private static final int LINE_BYTES_MAX = 1024;
+    private static final String ITEMS = "STAT curr_items ";
+    private static final byte[] SET = BlockingRespConnection.ascii("set ");
+    private static final byte[] SET_END = BlockingRespConnection.ascii(" 0 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
+    private static final byte[] STORED = BlockingRespConnection.ascii("STORED\r\n");
+    private static final byte[] GET = BlockingRespConnection.ascii("get");
+    private static final byte[] VALUE = BlockingRespConnection.ascii("VALUE ");
+    private static final byte[] VALUE_END = BlockingRespConnection.ascii(" 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
+    private static final byte[] END = BlockingRespConnection.ascii("END\r\n");
+    private static final byte[] LINE_END = BlockingRespConnection.ascii("\r\n");
+
+    private final BufferedConnection link;
+
+    MemcachedConnection(int port) throws IOException {
+        link = new BufferedConnection(port, ByteOrder.BIG_ENDIAN);
+    }
+
+    @Override
+    public void set(long[] keys, int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            link.out().put(SET).put(requests.keyBytes(keys[i])).put(SET_END);
+            link.out().put(requests.valueBytes(keys[i])).put(LINE_END);
+        }
+        link.send();
+        for (int i = 0; i < count; i++) {
+            expect(STORED);
+        }
+    }
+
+    @Override
+    public void get(long[] keys, int count) throws IOException {
+        link.out().put(GET);
+        for (int i = 0; i < count; i++) {
+            link.out().put((byte) ' ').put(requests.keyBytes(keys[i]));
+        }
+        link.out().put(LINE_END);
+        link.send();
+        for (int i = 0; i < count; i++) {
+            // The reply leaves out a missing key.
+            boolean found = takes(VALUE) && takes(requests.keyBytes(keys[i])) && takes(VALUE_END);
+            ByteBuffer in = link.need(found ? LoadRequestEncoder.VALUE_BYTES : 0);
+            requireValue(keys[i], in.array(), in.arrayOffset() + in.position(), found ? LoadRequestEncoder.VALUE_BYTES : -1);
+            BufferedConnection.skip(in, LoadRequestEncoder.VALUE_BYTES);
+            expect(LINE_END);
+        }
+        expect(END);
+    }
+
+    @Override
+    public long size() throws IOException {
+        link.out().put(BlockingRespConnection.ascii("stats\r\n"));
+        link.send();
+        long items = -1;
+        for (String line = line(); line.startsWith("STAT "); line = line()) {
+            if (line.startsWith(ITEMS)) {
+                items = Long.parseLong(line.substring(ITEMS.length()));
+            }
+        }
+        return items;
+    }
+
+    private void expect(byte[] text) throws IOException {
+        if (!takes(text)) {
+            throw new MeasurementException("memcached answered " + line());
+        }
+    }
+
+    /** Reads the text if it comes next. The first byte is compared alone, because another reply may be shorter. */
+    private boolean takes(byte[] text) throws IOException {
+        ByteBuffer in = link.need(1);
+        if (in.get(in.position()) != text[0]) {
+            return false;
+        }
+        in = link.need(text.length);
+        int from = in.arrayOffset() + in.position();
+        if (!Arrays.equals(in.array(), from, from + text.length, text, 0, text.length)) {
+            return false;
+        }
+        BufferedConnection.skip(in, text.length);
+        return true;
+    }
+
+    private String line() throws IOException {
+        StringBuilder line = new StringBuilder();
+        for (byte next = link.need(1).get();
+                next != '\n' && line.length() < LINE_BYTES_MAX;
+                next = link.need(1).get()) {
+            line.append((char) next);
+        }
+        return line.toString().strip();
+    }
+
+    @Override
+    public void close() throws IOException {
+        link.close();
+    }
+}

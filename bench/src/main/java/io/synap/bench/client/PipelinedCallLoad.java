@@ -1,0 +1,119 @@
+package io.synap.bench.client;
+
+import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.ServerCpuClock;
+import io.synap.bench.system.CpuTimeSample;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Makes calls continuously, while at most a given number of them wait for their answers. Every answer is checked.
+ * Confined to the measuring thread.
+ */
+public final class PipelinedCallLoad {
+    private static final int FLUSH_CALLS = 64;
+    private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(30);
+    private static final String VALUE_PADDING = "x".repeat(64);
+
+    /**
+     * The calls to make.
+     *
+     * @param writes whether to set keys; otherwise it reads keys, which must exist
+     */
+    public record Plan(boolean writes, int keys, int window) {}
+
+    /**
+     * The results.
+     *
+     * @param serverMicros CPU time of the server per call
+     * @param clientMicros CPU time of this process per call
+     */
+    public record Outcome(double perSecond, double serverMicros, double clientMicros) {}
+
+    private final Plan plan;
+    private final KvClientDriver driver;
+    private final Semaphore room;
+    private final AtomicReference<Optional<String>> wrong = new AtomicReference<>(Optional.empty());
+
+    public PipelinedCallLoad(Plan plan, KvClientDriver driver) {
+        this.plan = plan;
+        this.driver = driver;
+        this.room = new Semaphore(plan.window());
+    }
+
+    /** Makes this many calls, and waits for all answers. */
+    public Outcome run(long calls, ServerCpuClock cpu) throws IOException, InterruptedException {
+        CpuTimeSample before = CpuTimeSample.now(cpu);
+        for (long i = 0; i < calls; i++) {
+            if (i % FLUSH_CALLS == 0) {
+                driver.flush();
+            }
+            if (!room.tryAcquire()) {
+                driver.flush();
+                acquire(1);
+            }
+            call((int) (i % plan.keys()));
+        }
+        driver.flush();
+        acquire(plan.window());
+        room.release(plan.window());
+        CpuTimeSample usage = CpuTimeSample.now(cpu).since(before);
+        wrong.get().ifPresent(what -> {
+            throw new MeasurementException(what);
+        });
+        return new Outcome(usage.perSecond(calls), usage.serverMicrosEach(calls), usage.generatorMicrosEach(calls));
+    }
+
+    /** The median time in microseconds of a blocking call. */
+    public double oneByOne(int calls) throws InterruptedException {
+        long[] nanos = new long[calls];
+        for (int i = 0; i < calls; i++) {
+            String key = "key:" + i % plan.keys();
+            long began = System.nanoTime();
+            CompletionStage<String> stage = driver.get(key);
+            driver.flush();
+            try {
+                var _ = stage.toCompletableFuture().get(ANSWER_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            } catch (ExecutionException | TimeoutException failed) {
+                throw new MeasurementException("a call failed: " + failed);
+            }
+            nanos[i] = System.nanoTime() - began;
+        }
+        Arrays.sort(nanos);
+        return nanos[calls / 2] / 1e3;
+    }
+
+    private void acquire(int permits) throws InterruptedException {
+        if (!room.tryAcquire(permits, ANSWER_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+            throw new MeasurementException("no answer arrived within " + ANSWER_TIMEOUT);
+        }
+    }
+
+    private void call(int index) {
+        String key = "key:" + index;
+        String value = value(index);
+        CompletionStage<?> stage = plan.writes() ? driver.set(key, value) : driver.get(key);
+        var _ = stage.whenComplete((answer, failure) -> {
+            if (failure != null) {
+                wrong.set(Optional.of("a call failed: " + failure));
+            } else if (!plan.writes() && !value.equals(answer)) {
+                wrong.set(Optional.of("a call answered '" + answer + "' instead of '" + value + "'"));
+            }
+            room.release();
+        });
+    }
+
+    /** 64 characters that are different for each key. */
+    private static String value(int index) {
+        String number = Integer.toString(index);
+        return number + VALUE_PADDING.substring(number.length());
+    }
+}

@@ -1,0 +1,69 @@
+package io.synap.bench.client;
+
+import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.ServerCpuClock;
+import io.synap.bench.system.CpuTimeSample;
+import io.synap.client.SynapClient;
+import io.synap.client.codec.Codec;
+import io.synap.client.queue.Delivery;
+import io.synap.client.work.Worker;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/** One worker that empties a queue; each message must be processed once. Confined to the measuring thread. */
+public final class QueueDrainRun {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration GATHER = Duration.ofMillis(5);
+
+    /** The worker's options. */
+    public record Plan(int httpPort, String queue, int concurrency, int prefetch, int batch) {}
+
+    private final Plan plan;
+    private final int messages;
+    private final CountDownLatch left;
+    // Guarded by itself.
+    private final BitSet seen = new BitSet();
+
+    public QueueDrainRun(Plan plan, int messages) {
+        this.plan = plan;
+        this.messages = messages;
+        this.left = new CountDownLatch(messages);
+    }
+
+    /** Runs the worker until its last ack is answered; may be called once. */
+    public PipelinedCallLoad.Outcome run(ServerCpuClock cpu) throws IOException, InterruptedException {
+        try (SynapClient client = SynapClient.connect("127.0.0.1:" + plan.httpPort())) {
+            CpuTimeSample before = CpuTimeSample.now(cpu);
+            try (Worker worker = client.queues(Codec.bytes())
+                    .worker(plan.queue())
+                    .concurrency(plan.concurrency())
+                    .prefetch(plan.prefetch())
+                    .handleBatch(plan.batch(), GATHER, this::handle)) {
+                if (!left.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+                    throw new MeasurementException("%d of %d messages were not processed: %s"
+                            .formatted(left.getCount(), messages, worker.figures()));
+                }
+            }
+            CpuTimeSample usage = CpuTimeSample.now(cpu).since(before);
+            return new PipelinedCallLoad.Outcome(
+                    usage.perSecond(messages), usage.serverMicrosEach(messages), usage.generatorMicrosEach(messages));
+        }
+    }
+
+    private void handle(List<Delivery<byte[]>> deliveries) {
+        synchronized (seen) {
+            for (Delivery<byte[]> each : deliveries) {
+                int id = Math.toIntExact(each.messageId());
+                if (seen.get(id) || each.payload().length == 0) {
+                    throw new IllegalStateException("message " + id + " was received twice, or is empty");
+                }
+                seen.set(id);
+                left.countDown();
+            }
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package io.synap.bench.guard;
+
+import java.util.stream.DoubleStream;
+
+/**
+ * A cost ratio, estimated from paired samples: 1.3 means 1.3 times the cost.
+ *
+ * @param low the true median is between {@code low} and {@code high} with a confidence of 95 %
+ */
+record CostRatioEstimate(double factor, double low, double high, int samples) {
+    private static final double DEVIATIONS = 1.96;
+
+    /** The median, and its bounds by the sign test, which assumes no distribution. */
+    static CostRatioEstimate of(double... ratios) {
+        double[] sorted = DoubleStream.of(ratios).sorted().toArray();
+        int count = sorted.length;
+        int outside = Math.max(0, (int) ((count - DEVIATIONS * Math.sqrt(count)) / 2) - 1);
+        double median = (sorted[count / 2] + sorted[(count - 1) / 2]) / 2;
+        return new CostRatioEstimate(median, sorted[outside], sorted[count - 1 - outside], count);
+    }
+
+    CostRatioEstimate dividedBy(double divisor) {
+        return new CostRatioEstimate(factor / divisor, low / divisor, high / divisor, samples);
+    }
+
+    /** A slowdown counts only if it is certainly more than two starts of one build differ by. */
+    RegressionSeverity severity() {
+        return low > 1.10 ? RegressionSeverity.of(factor - 1) : RegressionSeverity.FINE;
+    }
+
+    /** Whether another start of the servers could show a failure. */
+    boolean isSuspect() {
+        return factor >= 1.12 && low > 1;
+    }
+
+    /** Whether more samples could show a warning. */
+    boolean isOpen() {
+        return isSuspect() || high >= 1.20;
+    }
+}

@@ -1,0 +1,143 @@
+package io.synap.bench.guard;
+
+import io.synap.bench.broker.ConnectionPool;
+import io.synap.bench.broker.BrokerClient;
+import io.synap.bench.broker.BrokerPublisher;
+import io.synap.bench.broker.RespStreamClient;
+import io.synap.bench.broker.BrokerConsumer;
+import io.synap.bench.client.KvClientDriver;
+import io.synap.bench.client.PipelinedCallLoad;
+import io.synap.bench.client.SynapDriver;
+import io.synap.bench.load.KvBatchLoad;
+import io.synap.bench.load.RespClient;
+import io.synap.bench.pubsub.PubSubDialect;
+import io.synap.bench.pubsub.LockstepPublisher;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The load of each family. Most wait for the answer to a batch before they send the next one. Otherwise a slower server
+ * would read larger batches, and save the system calls that make up for its slowdown. Thread-safe, no state.
+ */
+final class LoadGeneratorFactory {
+    private static final String NAME = "guard";
+    private static final int BATCH = 64;
+    private static final int KEY_BATCHES = 80;
+    private static final int MESSAGE_BATCHES = 30;
+    private static final int SUBSCRIBERS = 4;
+    private static final int HTTP_CONNECTIONS = 8;
+    private static final int HTTP_ROUNDS = 20;
+    private static final int HTTP_ROUNDS_PER_PUT = 5;
+    private static final int CALL_BATCHES = 16;
+    private static final int WRITERS = 8;
+    private static final int WRITES = 80;
+    private static final Duration TAKE_TIMEOUT = Duration.ofSeconds(30);
+
+    private LoadGeneratorFactory() {}
+
+    static FixedWorkLoadGenerator.Opener keys(int setPercent) {
+        return server -> {
+            KvBatchLoad keys = new KvBatchLoad(server.port());
+            return FixedWorkLoadGenerator.of(() -> keys.send(KEY_BATCHES, setPercent), keys::close);
+        };
+    }
+
+    /** An operation is a message that is published, received and acknowledged. */
+    static FixedWorkLoadGenerator.Opener queue(BrokerClient client) {
+        return server -> messages(client, server.port(), NAME + "-queue");
+    }
+
+    /** An operation is an event that is appended, read and trimmed. */
+    static FixedWorkLoadGenerator stream(BenchServer server) throws IOException, InterruptedException {
+        String room = NAME + "-room";
+        FixedWorkLoadGenerator events = messages(new RespStreamClient(), server.port(), room);
+        RespClient control = server.connect();
+        FixedWorkLoadGenerator.Slice slice = () -> {
+            long count = events.slice().run();
+            var _ = control.number("XTRIM", room, "MAXLEN", "0");
+            return count;
+        };
+        return FixedWorkLoadGenerator.of(slice, events::close, control::close);
+    }
+
+    private static FixedWorkLoadGenerator messages(BrokerClient client, int port, String name) throws IOException, InterruptedException {
+        client.create(port, name);
+        BrokerPublisher publisher = client.publisher(port, name);
+        BrokerConsumer taker = client.taker(port, name, BATCH);
+        FixedWorkLoadGenerator.Slice slice = () -> {
+            long deadline = System.nanoTime() + TAKE_TIMEOUT.toNanos();
+            for (int i = 0; i < MESSAGE_BATCHES; i++) {
+                publisher.publish(BATCH);
+                for (int taken = taker.take(); taken < BATCH; taken += taker.take()) {
+                    if (System.nanoTime() - deadline > 0) {
+                        throw new MeasurementException("published messages did not arrive");
+                    }
+                }
+            }
+            return MESSAGE_BATCHES * BATCH;
+        };
+        return FixedWorkLoadGenerator.of(slice, publisher::close, taker::close);
+    }
+
+    /** An operation is a delivery. */
+    static FixedWorkLoadGenerator.Opener fanout(PubSubDialect dialect) {
+        return server -> {
+            LockstepPublisher fanout = new LockstepPublisher(dialect, server.port(), SUBSCRIBERS, BATCH);
+            return FixedWorkLoadGenerator.of(() -> fanout.publish(MESSAGE_BATCHES), fanout::close);
+        };
+    }
+
+    static FixedWorkLoadGenerator http(BenchServer server) throws IOException {
+        String path = "/api/v1/kv/" + NAME;
+        byte[] put = HttpLoadConnection.request("PUT", path, "application/json", "{\"value\":\"" + "v".repeat(BATCH) + "\"}");
+        byte[] get = HttpLoadConnection.get(path);
+        List<HttpLoadConnection> links = new ArrayList<>();
+        for (int i = 0; i < HTTP_CONNECTIONS; i++) {
+            links.add(new HttpLoadConnection(server.httpPort()));
+        }
+        FixedWorkLoadGenerator.Slice slice = () -> {
+            for (int round = 0; round < HTTP_ROUNDS; round++) {
+                for (HttpLoadConnection link : links) {
+                    link.send(round % HTTP_ROUNDS_PER_PUT == 0 ? put : get);
+                }
+                for (HttpLoadConnection link : links) {
+                    link.awaitSuccess();
+                }
+            }
+            return HTTP_ROUNDS * HTTP_CONNECTIONS;
+        };
+        return new FixedWorkLoadGenerator(
+                slice, links.stream().<FixedWorkLoadGenerator.Connection>map(link -> link::close).toList());
+    }
+
+    /** SET and GET with the Java client. */
+    static FixedWorkLoadGenerator webSocket(BenchServer server) {
+        KvClientDriver driver = new SynapDriver(server.httpPort(), server.port());
+        int calls = CALL_BATCHES * BATCH / 2;
+        PipelinedCallLoad sets = new PipelinedCallLoad(new PipelinedCallLoad.Plan(true, calls, BATCH), driver);
+        PipelinedCallLoad gets = new PipelinedCallLoad(new PipelinedCallLoad.Plan(false, calls, BATCH), driver);
+        FixedWorkLoadGenerator.Slice slice = () -> {
+            var _ = sets.run(calls, () -> 0);
+            var _ = gets.run(calls, () -> 0);
+            return 2L * calls;
+        };
+        return FixedWorkLoadGenerator.of(slice, driver::close);
+    }
+
+    /** Several clients set keys, and each waits for every answer. */
+    static FixedWorkLoadGenerator.Opener writes(BrokerClient client) {
+        return server -> {
+            int port = server.port();
+            ConnectionPool connectionPool = ConnectionPool.of(WRITERS, 0, 1, () -> client.publisher(port, NAME), () -> client.taker(port, NAME, 1));
+            FixedWorkLoadGenerator.Slice slice = () -> {
+                var _ = connectionPool.publish(WRITES);
+                return WRITES;
+            };
+            return FixedWorkLoadGenerator.of(slice, connectionPool::close);
+        };
+    }
+}

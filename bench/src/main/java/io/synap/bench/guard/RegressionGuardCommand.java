@@ -1,0 +1,296 @@
+package io.synap.bench.guard;
+
+import io.synap.bench.server.RedisLauncher;
+import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.SynapHome;
+import io.synap.bench.system.ChildProcessRegistry;
+import io.synap.bench.system.MachineInfo;
+import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.ExecutableFinder;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code bench guard}. */
+@Command(
+        name = "guard",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = "Measure this build against that of the previous commit, and fail if it is slower.",
+        footer = {
+            "",
+            "1.2 times the CPU or time for an operation is a warning (exit code 0), 1.25 times a failure (3), 1.5 times"
+                    + " critical (4), if two of three runs agree. Without a build to compare with, the exit code is 5."
+        })
+public final class RegressionGuardCommand implements Callable<Integer> {
+    private static final int RUNS_MAX = 9;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = "--against",
+            paramLabel = "REF",
+            description =
+                    "The commit to compare with (default: HEAD if the server's sources have changes, else HEAD~1).")
+    private @Nullable String against;
+
+    @Option(names = "--against-home", paramLabel = "FOLDER", description = "Compare with the build in this checkout.")
+    private @Nullable Path againstHome;
+
+    @Option(names = "--full", description = "Measure longer, also persistence and cluster, and fail on drift.")
+    private boolean full;
+
+    @Option(
+            names = "--families",
+            split = ",",
+            paramLabel = "NAME",
+            description = "Measure only these of kv, queue, stream, pubsub, http, ws, logs, persistence, cluster.")
+    private List<String> names = List.of();
+
+    @Option(
+            names = "--runs",
+            defaultValue = "3",
+            description = "How often a suspect family runs at most; an odd number (default: ${DEFAULT-VALUE}).")
+    private int runs;
+
+    @Option(
+            names = "--baseline",
+            paramLabel = "FILE",
+            description = "The stored ratios (default: bench/baseline.json).")
+    private @Nullable Path baselineFile;
+
+    @Option(names = "--update-baseline", description = "Do all runs, and store their ratios as the baseline.")
+    private boolean update;
+
+    @Option(
+            names = "--set",
+            paramLabel = "path=value",
+            description = "A setting for both builds; turns the baseline off.")
+    private List<String> settings = List.of();
+
+    @Option(
+            names = "--work-dir",
+            defaultValue = "${sys:java.io.tmpdir}",
+            description = "The folder for the servers' data (default: ${DEFAULT-VALUE}).")
+    private Path workFolder;
+
+    @Option(names = "--json", paramLabel = "FILE", description = "Write the results as JSON.")
+    private @Nullable Path json;
+
+    @Option(
+            names = "--markdown",
+            paramLabel = "FILE",
+            description = "Write the results as a comment for a pull request.")
+    private @Nullable Path markdown;
+
+    private final List<String> notes = new ArrayList<>();
+
+    /** picocli sets the fields before it calls {@link #call}. */
+    @SuppressWarnings("NullAway.Init")
+    public RegressionGuardCommand() {}
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        List<RegressionWorkload> families = families();
+        Path home = SynapHome.find().orElseThrow(() -> usage("the synap launcher was not found: set SYNAP_HOME"));
+        checkOptions();
+        CpuRatioBaseline baseline = baseline(home);
+        try (ChildProcessRegistry children = new ChildProcessRegistry(workFolder).closedAtExit()) {
+            Map<String, String> versions = versions(children, families);
+            String peers = versions.isEmpty() ? "no peers" : String.join(", ", versions.values());
+            MachineInfo machine = MachineInfo.describe(peers, workFolder, Clock.systemUTC());
+            ReferenceBuilds.Build other;
+            try {
+                other = update && against == null && againstHome == null
+                        ? new ReferenceBuilds.Build(home, "itself")
+                        : other(home, children);
+            } catch (MeasurementException | IOException | UncheckedIOException e) {
+                notes.add("There is no build to compare with: " + e.getMessage());
+                return publish(new RegressionReport(suite(), "no build", machine, List.of(), notes));
+            }
+            RegressionVerdict.Rules rules = new RegressionVerdict.Rules(runs, slowdownMax(home, other), driftMax(baseline, machine));
+            RegressionTrial.Plan plan =
+                    new RegressionTrial.Plan(other.home(), home, settings, full ? MeasurementDurations.FULL : MeasurementDurations.SHORT, versions.keySet());
+            List<RegressionVerdict> verdicts = measure(
+                    new RegressionTrial(plan, workFolder, progress()),
+                    families,
+                    each -> new RegressionVerdict(
+                            each.name(), List.of(), baseline.ratios(each.name(), versions), each.rules(rules)));
+            if (update) {
+                baseline.update(verdicts, machine, versions);
+            } else {
+                noteMissingRatios(verdicts);
+            }
+            return publish(new RegressionReport(suite(), other.name(), machine, verdicts, notes));
+        }
+    }
+
+    private List<RegressionWorkload> families() {
+        List<String> known = RegressionWorkload.ALL.stream().map(RegressionWorkload::name).toList();
+        for (String name : names) {
+            if (!known.contains(name)) {
+                throw usage("unknown family " + name + "; the families are " + known);
+            }
+        }
+        return RegressionWorkload.ALL.stream()
+                .filter(each -> names.isEmpty() ? full || each.setup() == TrialServerSetup.MEMORY : names.contains(each.name()))
+                .toList();
+    }
+
+    private void checkOptions() throws IOException {
+        if (runs < 1 || runs > RUNS_MAX || runs % 2 == 0) {
+            throw usage("--runs must be an odd number from 1 to " + RUNS_MAX);
+        }
+        if (against != null && againstHome != null) {
+            throw usage("give either --against or --against-home");
+        }
+        if (againstHome != null && !Files.isExecutable(againstHome.resolve("synap"))) {
+            throw usage(againstHome + " does not contain the launcher synap");
+        }
+        if (update && (!settings.isEmpty() || !ExecutableFinder.installed(RedisLauncher.PROGRAM))) {
+            throw usage("--update-baseline needs " + RedisLauncher.PROGRAM + ", and the default settings");
+        }
+        for (Path file :
+                Stream.of(json, markdown, baselineFile).filter(Objects::nonNull).toList()) {
+            if (Files.isDirectory(file)) {
+                throw usage(file + " is a folder");
+            }
+            Files.createDirectories(file.toAbsolutePath().resolve("..").normalize());
+        }
+    }
+
+    private CpuRatioBaseline baseline(Path home) throws IOException {
+        try {
+            return CpuRatioBaseline.read(
+                    Objects.requireNonNullElse(baselineFile, home.resolve("bench/baseline.json")), suite());
+        } catch (MeasurementException e) {
+            throw usage(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** The versions of the installed rivals, by their names. The short suite has only Redis. */
+    private Map<String, String> versions(ChildProcessRegistry children, List<RegressionWorkload> families)
+            throws IOException, InterruptedException {
+        Map<String, String> versions = new TreeMap<>();
+        Set<String> seen = new HashSet<>();
+        for (RegressionWorkload family : settings.isEmpty() ? families : List.<RegressionWorkload>of()) {
+            for (RegressionWorkload.BaselinePeer rival : full ? family.rivals() : family.rivals().subList(0, 1)) {
+                if (!seen.add(rival.name())) {
+                    continue;
+                }
+                Optional<BenchServerProvider> source = family.setup().peer(children, rival.name());
+                if (source.isPresent()) {
+                    versions.put(rival.name(), source.get().version());
+                } else {
+                    notes.add(rival.name() + " is not installed, so the ratios to it are not checked.");
+                }
+            }
+        }
+        return versions;
+    }
+
+    private ReferenceBuilds.Build other(Path home, ChildProcessRegistry children) throws IOException, InterruptedException {
+        return againstHome != null
+                ? new ReferenceBuilds.Build(againstHome.toAbsolutePath(), againstHome.toString())
+                : new ReferenceBuilds(home, children, progress()).of(Optional.ofNullable(against));
+    }
+
+    private RegressionSeverity slowdownMax(Path home, ReferenceBuilds.Build other) {
+        if (againstHome == null && other.home().equals(home)) {
+            notes.add("Both servers have the same sources, so the factors show only the noise of this machine.");
+            return RegressionSeverity.FINE;
+        }
+        return RegressionSeverity.CRITICAL;
+    }
+
+    private RegressionSeverity driftMax(CpuRatioBaseline baseline, MachineInfo machine) {
+        if (update || baseline.machine().isEmpty()) {
+            return RegressionSeverity.FINE;
+        }
+        if (!baseline.machine().get().equals(CpuRatioBaseline.kind(machine))) {
+            notes.add("The baseline is not judged, because it is from another kind of machine: "
+                    + baseline.machine().get());
+            return RegressionSeverity.FINE;
+        }
+        return full ? RegressionSeverity.CRITICAL : RegressionSeverity.WARNING;
+    }
+
+    private void noteMissingRatios(List<RegressionVerdict> verdicts) {
+        List<String> missing = verdicts.stream()
+                .filter(verdict ->
+                        !verdict.stored().keySet().containsAll(verdict.ratios().keySet()))
+                .map(RegressionVerdict::family)
+                .toList();
+        if (!missing.isEmpty()) {
+            notes.add("The baseline lacks ratios to these versions of the peers for " + String.join(", ", missing)
+                    + "; --update-baseline stores them.");
+        }
+    }
+
+    private List<RegressionVerdict> measure(RegressionTrial trial, List<RegressionWorkload> families, Function<RegressionWorkload, RegressionVerdict> empty)
+            throws InterruptedException {
+        List<RegressionVerdict> verdicts = new ArrayList<>(families.stream().map(empty).toList());
+        for (int run = 1; run <= runs; run++) {
+            List<String> open = verdicts.stream()
+                    .filter(each -> update || each.isOpen())
+                    .map(RegressionVerdict::family)
+                    .toList();
+            if (open.isEmpty()) {
+                break;
+            }
+            progress().println("run " + run + ": " + String.join(", ", open));
+            progress().flush();
+            Map<String, TrialResult> results = trial.run(
+                    families.stream().filter(each -> open.contains(each.name())).toList());
+            verdicts.replaceAll(each -> Optional.ofNullable(results.get(each.family()))
+                    .map(each::with)
+                    .orElse(each));
+        }
+        return verdicts;
+    }
+
+    private int publish(RegressionReport report) throws IOException {
+        spec.commandLine().getOut().print(report.table());
+        spec.commandLine().getOut().flush();
+        if (json != null) {
+            Files.writeString(json, report.json());
+        }
+        if (markdown != null) {
+            Files.writeString(markdown, report.markdown());
+        }
+        return report.exitCode();
+    }
+
+    private String suite() {
+        return full ? "full" : "short";
+    }
+
+    private PrintWriter progress() {
+        return spec.commandLine().getErr();
+    }
+
+    private ParameterException usage(String message) {
+        return new ParameterException(spec.commandLine(), message);
+    }
+}

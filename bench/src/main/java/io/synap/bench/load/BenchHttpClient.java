@@ -1,0 +1,92 @@
+package io.synap.bench.load;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+
+/** Synap's HTTP API on the loopback interface. A status other than 2xx ends the measurement. Thread-safe. */
+public final class BenchHttpClient {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration BUSY_PAUSE = Duration.ofMillis(20);
+    private static final int BUSY = 429;
+    private static final int ERROR_BYTES_MAX = 500;
+
+    private final int port;
+
+    public BenchHttpClient(int port) {
+        this.port = port;
+    }
+
+    /** A value for a query. */
+    public static String encoded(String value) {
+        return URLEncoder.encode(value, StandardCharsets.UTF_8);
+    }
+
+    public JsonNode get(String path) throws IOException {
+        try (InputStream body = open(path)) {
+            return JSON.readTree(body);
+        }
+    }
+
+    /** The body as it arrives. The caller closes it. */
+    public InputStream open(String path) throws IOException {
+        return body(connect(path));
+    }
+
+    public JsonNode post(String path, String content) throws IOException {
+        return send("POST", path, content);
+    }
+
+    public JsonNode put(String path, String content) throws IOException {
+        return send("PUT", path, content);
+    }
+
+    /** While the server answers 429, the request is repeated, as a shipper of logs does. */
+    private JsonNode send(String method, String path, String content) throws IOException {
+        byte[] bytes = content.getBytes(StandardCharsets.UTF_8);
+        long start = System.nanoTime();
+        while (true) {
+            HttpURLConnection connection = connect(path);
+            connection.setRequestMethod(method);
+            connection.setDoOutput(true);
+            connection.getOutputStream().write(bytes);
+            if (connection.getResponseCode() != BUSY || System.nanoTime() - start > TIMEOUT.toNanos()) {
+                try (InputStream body = body(connection)) {
+                    return JSON.readTree(body);
+                }
+            }
+            connection.disconnect();
+            LockSupport.parkNanos(BUSY_PAUSE.toNanos());
+        }
+    }
+
+    private HttpURLConnection connect(String path) throws IOException {
+        HttpURLConnection connection = (HttpURLConnection)
+                URI.create("http://127.0.0.1:" + port + path).toURL().openConnection(Proxy.NO_PROXY);
+        connection.setConnectTimeout((int) TIMEOUT.toMillis());
+        connection.setReadTimeout((int) TIMEOUT.toMillis());
+        connection.setRequestProperty("Accept", "*/*");
+        return connection;
+    }
+
+    private static InputStream body(HttpURLConnection connection) throws IOException {
+        int status = connection.getResponseCode();
+        if (status / 100 == 2) {
+            return connection.getInputStream();
+        }
+        try (InputStream error = connection.getErrorStream()) {
+            String text = error == null ? "" : new String(error.readNBytes(ERROR_BYTES_MAX), StandardCharsets.UTF_8);
+            throw new MeasurementException(connection.getURL().getFile() + " returned " + status + ": " + text);
+        }
+    }
+}

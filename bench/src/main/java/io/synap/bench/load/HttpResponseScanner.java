@@ -1,0 +1,84 @@
+package io.synap.bench.load;
+
+import io.synap.bench.system.MeasurementException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Splits a stream of bytes into HTTP responses without allocation, however the bytes are divided. Each must have a
+ * status of 2xx and a {@code Content-Length}. Confined to one thread.
+ */
+final class HttpResponseScanner {
+    private static final byte[] SUCCESS = "http/1.1 2".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] LENGTH = "content-length:".getBytes(StandardCharsets.US_ASCII);
+
+    private final Runnable answered;
+    /** The start of the present line of the head. */
+    private final byte[] line = new byte[64];
+
+    private int lineLength;
+    private boolean inHeaders;
+    private int contentLength = -1;
+    private int bodyLeft;
+
+    HttpResponseScanner(Runnable answered) {
+        this.answered = answered;
+    }
+
+    void scan(ByteBuffer bytes) {
+        while (bytes.hasRemaining()) {
+            if (bodyLeft > 0) {
+                int step = Math.min(bodyLeft, bytes.remaining());
+                bytes.position(bytes.position() + step);
+                bodyLeft -= step;
+                if (bodyLeft == 0) {
+                    answered.run();
+                }
+                continue;
+            }
+            byte next = bytes.get();
+            if (next == '\n') {
+                endLine();
+                lineLength = 0;
+            } else if (next != '\r' && lineLength < line.length) {
+                line[lineLength++] = next;
+            }
+        }
+    }
+
+    private void endLine() {
+        if (!inHeaders) {
+            if (!startsWith(SUCCESS)) {
+                throw new MeasurementException(
+                        "error reply: " + new String(line, 0, lineLength, StandardCharsets.ISO_8859_1));
+            }
+            inHeaders = true;
+            contentLength = -1;
+        } else if (startsWith(LENGTH)) {
+            contentLength = 0;
+            for (int i = LENGTH.length; i < lineLength; i++) {
+                if (line[i] != ' ') {
+                    contentLength = contentLength * 10 + line[i] - '0';
+                }
+            }
+        } else if (lineLength == 0) {
+            if (contentLength < 0) {
+                throw new MeasurementException("a response has no Content-Length");
+            }
+            inHeaders = false;
+            bodyLeft = contentLength;
+            if (bodyLeft == 0) {
+                answered.run();
+            }
+        }
+    }
+
+    private boolean startsWith(byte[] lowerCase) {
+        for (int i = 0; i < lowerCase.length; i++) {
+            if (i == lineLength || Character.toLowerCase(line[i]) != lowerCase[i]) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,172 @@
+package io.synap.bench.load;
+
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.HdrHistogram.Histogram;
+
+/**
+ * Sends requests on a fixed schedule over several connections, without waiting for replies, and measures each from its
+ * <em>scheduled</em> time. A closed loop stops sending while the server stalls, which hides the stall ("coordinated
+ * omission", Gil Tene). Here every request that is delayed by a stall counts with its full delay. Confined to one
+ * thread.
+ *
+ * <p>It sleeps about 50 µs between turns, so it uses less than one core, and two or three requests are sent together.
+ * This wait is part of every latency and is the same for every server.
+ */
+public final class OpenLoopGenerator {
+    private static final Duration WARM_UP = Duration.ofSeconds(1);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(60);
+    private static final long TURN_NANOS = 50_000;
+    private static final int SET_PERCENT = 20;
+    private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
+
+    /**
+     * What to send, and to which server.
+     *
+     * @param setPercent how many of a hundred requests are SET; the others are GET
+     */
+    public record Plan(
+            int port,
+            double requestsPerSecond,
+            int connections,
+            long keys,
+            int setPercent,
+            OpenLoopProtocol traffic,
+            Duration warmUp) {
+        /** SET and GET, after a warm-up of a second. */
+        public Plan(int port, double requestsPerSecond, int connections, long keys, int setPercent) {
+            this(port, requestsPerSecond, connections, keys, setPercent, OpenLoopProtocol.KEYS, WARM_UP);
+        }
+        /** A fifth of the requests are SET. */
+        public Plan(int port, double requestsPerSecond, int connections, long keys) {
+            this(port, requestsPerSecond, connections, keys, SET_PERCENT);
+        }
+    }
+
+    /**
+     * The latencies from the scheduled times, the delays of the generator itself, and the cores it used.
+     *
+     * @param answeredPerSecond the measured requests, over the time until the last of them was answered
+     */
+    public record Outcome(
+            Histogram latencyNanos, Histogram latenessNanos, double generatorCores, double answeredPerSecond) {}
+
+    private final Plan plan;
+    private final SplittableRandom random = new SplittableRandom(42);
+    private final Histogram latency = new Histogram(LATENCY_NANOS_MAX, 3);
+    private final Histogram lateness = new Histogram(LATENCY_NANOS_MAX, 3);
+    private final List<OpenLoopConnection> connections = new ArrayList<>();
+    private long measuredFrom = Long.MAX_VALUE;
+    private int turn;
+
+    public OpenLoopGenerator(Plan plan) {
+        this.plan = plan;
+    }
+
+    /** Warms up, measures while the window is open, and waits for the remaining replies. */
+    public Outcome run(MeasurementWindow window) throws IOException {
+        try (Selector selector = Selector.open()) {
+            for (int i = 0; i < plan.connections(); i++) {
+                connections.add(new OpenLoopConnection(plan.port(), plan.traffic(), selector, this::answered));
+            }
+            return measure(window, selector);
+        } finally {
+            for (OpenLoopConnection connection : connections) {
+                connection.close();
+            }
+        }
+    }
+
+    private Outcome measure(MeasurementWindow window, Selector selector) throws IOException {
+        long start = System.nanoTime();
+        long cpuBefore = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+        FixedRateSchedule schedule = new FixedRateSchedule(start, plan.requestsPerSecond());
+        long begin = start + plan.warmUp().toNanos();
+        boolean started = false;
+        long now = start;
+        while (!started || window.open(now)) {
+            if (!started && now - begin >= 0) {
+                measuredFrom = now;
+                window.begin(now);
+                started = true;
+            }
+            sendDue(schedule, now);
+            pump(selector);
+            rest(schedule);
+            now = System.nanoTime();
+        }
+        // If this thread was held up at the end, the requests of that time are still to be sent.
+        sendDue(schedule, now);
+        long cpu = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - cpuBefore;
+        drain(selector, now);
+        double answeredPerSecond = latency.getTotalCount() * 1e9 / (System.nanoTime() - measuredFrom);
+        return new Outcome(latency, lateness, (double) cpu / (now - start), answeredPerSecond);
+    }
+
+    private void sendDue(FixedRateSchedule schedule, long now) {
+        while (schedule.due(now)) {
+            long intended = schedule.nextNanos();
+            schedule.issue();
+            OpenLoopConnection connection = connections.get(turn);
+            turn = (turn + 1) % connections.size();
+            long key = random.nextLong(plan.keys());
+            connection.request(key, random.nextInt(100) < plan.setPercent(), intended);
+            if (measured(intended)) {
+                lateness.recordValue(Math.min(now - intended, LATENCY_NANOS_MAX));
+            }
+        }
+    }
+
+    private void pump(Selector selector) throws IOException {
+        for (OpenLoopConnection connection : connections) {
+            connection.send();
+        }
+        selector.selectNow(OpenLoopGenerator::readReady);
+    }
+
+    private static void readReady(SelectionKey key) {
+        if (key.attachment() instanceof OpenLoopConnection connection) {
+            connection.receive();
+        }
+    }
+
+    private void answered(long intended, long now) {
+        if (measured(intended)) {
+            latency.recordValue(Math.clamp(now - intended, 0, LATENCY_NANOS_MAX));
+        }
+    }
+
+    private boolean measured(long intended) {
+        return measuredFrom != Long.MAX_VALUE && intended - measuredFrom >= 0;
+    }
+
+    private static void rest(FixedRateSchedule schedule) {
+        long untilNext = schedule.nextNanos() - System.nanoTime();
+        if (untilNext > 0) {
+            LockSupport.parkNanos(Math.min(untilNext, TURN_NANOS));
+        }
+    }
+
+    private void drain(Selector selector, long end) throws IOException {
+        while (outstanding() > 0) {
+            if (System.nanoTime() - end > DRAIN_TIMEOUT.toNanos()) {
+                throw new MeasurementException(outstanding() + " requests were never answered");
+            }
+            pump(selector);
+            LockSupport.parkNanos(TURN_NANOS);
+        }
+    }
+
+    private long outstanding() {
+        return connections.stream().mapToLong(OpenLoopConnection::outstanding).sum();
+    }
+}

@@ -1,0 +1,48 @@
+package io.synap.bench.load;
+
+import io.synap.bench.system.MeasurementException;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+
+/** What an {@link OpenLoopGenerator} sends, and how its replies end. Thread-safe, no state. */
+public enum OpenLoopProtocol {
+    /** SET and GET over the Redis protocol. */
+    KEYS,
+    /** XADD only; the number of the key chooses the stream. */
+    STREAMS,
+    /** PUT and GET of keys over HTTP/1.1. */
+    HTTP;
+
+    void request(LoadRequestEncoder requests, ByteBuffer out, long key, boolean write) {
+        switch (this) {
+            case KEYS -> {
+                if (write) {
+                    requests.set(out, key);
+                } else {
+                    requests.get(out, key);
+                }
+            }
+            case STREAMS -> requests.append(out, key);
+            case HTTP -> requests.http(out, key, write);
+        }
+    }
+
+    /** Reads the bytes of one connection, and calls {@code answered} for each reply. It throws if one is no success. */
+    Consumer<ByteBuffer> reader(Runnable answered) {
+        if (this == HTTP) {
+            return new HttpResponseScanner(answered)::scan;
+        }
+        RespReplyScanner scanner = new RespReplyScanner(kind -> {
+            if (kind == ControlCommandReply.Kind.NIL) {
+                throw new MeasurementException("a key that was loaded is missing");
+            }
+            answered.run();
+        });
+        return bytes -> {
+            scanner.scan(bytes);
+            if (scanner.errors() > 0) {
+                throw new MeasurementException("error reply: " + scanner.firstError());
+            }
+        };
+    }
+}

@@ -1,0 +1,116 @@
+package io.synap.bench.pubsub;
+
+import io.synap.bench.system.MeasurementException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The data that a connection must receive: a repeating cycle of items with the same length. All bytes are compared in
+ * large blocks, which is much faster than parsing. Unexpected data ends the measurement. Confined to one thread.
+ */
+final class ByteStreamVerifier {
+    /** Short cycles are repeated up to this size, so that a read is compared in few steps. */
+    private static final int SPAN_BYTES = 1 << 16;
+
+    private static final int SHOWN_BYTES = 100;
+
+    private final ByteBuffer span;
+    private final int itemBytes;
+    private final byte[] interjection;
+    private int position;
+    private int interjected;
+    private long interjections;
+    private long bytes;
+
+    /**
+     * Expects repetitions of this cycle.
+     *
+     * @param interjection data that may arrive between two items; may be empty
+     */
+    ByteStreamVerifier(byte[] cycle, int itemBytes, byte[] interjection) {
+        if (cycle.length == 0 || cycle.length % itemBytes != 0) {
+            throw new IllegalArgumentException(cycle.length + " bytes are not a cycle of items of " + itemBytes);
+        }
+        this.itemBytes = itemBytes;
+        this.interjection = interjection.clone();
+        int times = Math.max(1, SPAN_BYTES / cycle.length);
+        span = ByteBuffer.allocateDirect(times * cycle.length);
+        for (int i = 0; i < times; i++) {
+            span.put(cycle);
+        }
+    }
+
+    /** Processes all received bytes. */
+    void receive(ByteBuffer in) {
+        while (in.hasRemaining()) {
+            if (interjected > 0) {
+                interject(in.get());
+            } else {
+                compare(in);
+            }
+        }
+    }
+
+    /** The number of complete items. */
+    long items() {
+        return bytes / itemBytes;
+    }
+
+    /** The number of complete interjections; each may require an answer. */
+    long interjections() {
+        return interjections;
+    }
+
+    private void compare(ByteBuffer in) {
+        int length = Math.min(in.remaining(), span.capacity() - position);
+        span.clear().limit(position + length).position(position);
+        int difference = in.mismatch(span);
+        int same = difference < 0 ? length : Math.min(difference, length);
+        in.position(in.position() + same);
+        bytes += same;
+        position = (position + same) % span.capacity();
+        if (same < length) {
+            differ(in);
+        }
+    }
+
+    private void differ(ByteBuffer in) {
+        int partial = position % itemBytes;
+        if (partial >= interjection.length || !beginAlike(partial) || in.get(in.position()) != interjection[partial]) {
+            throw unexpected(in);
+        }
+        // The start of an interjection was mistaken for that of an item, because PING and PONG of NATS start with the
+        // same letter.
+        position -= partial;
+        bytes -= partial;
+        interjected = partial;
+        interject(in.get());
+    }
+
+    private boolean beginAlike(int length) {
+        for (int i = 0; i < length; i++) {
+            if (span.get(position - length + i) != interjection[i]) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void interject(byte next) {
+        if (next != interjection[interjected]) {
+            throw new MeasurementException("the server sent unexpected data between two messages");
+        }
+        interjected++;
+        if (interjected == interjection.length) {
+            interjected = 0;
+            interjections++;
+        }
+    }
+
+    private static MeasurementException unexpected(ByteBuffer in) {
+        byte[] shown = new byte[Math.min(in.remaining(), SHOWN_BYTES)];
+        in.get(shown);
+        return new MeasurementException("the received data differs from the published data: "
+                + new String(shown, StandardCharsets.ISO_8859_1).strip());
+    }
+}

@@ -1,0 +1,149 @@
+package io.synap.bench.pubsub;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * All subscribers: one thread compares the received data with the expected data, and counts messages. Confined to its
+ * thread, except the counts, {@link #end} and {@link #close}.
+ */
+final class FanoutSubscribers implements AutoCloseable {
+    private static final int READ_BYTES = 1 << 18;
+    /**
+     * The pause between two turns, so that one read returns many messages; otherwise mostly wake-ups would be measured.
+     */
+    private static final long PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
+
+    private final EncodedPubSubTraffic wire;
+    private final Selector selector = Selector.open();
+    private final List<Receiver> all = new ArrayList<>();
+    private final ByteBuffer in = ByteBuffer.allocateDirect(READ_BYTES);
+    private int open;
+
+    private volatile boolean ending;
+
+    /** The connection of one subscriber. */
+    private static final class Receiver {
+        final SocketChannel channel;
+        ByteStreamVerifier expected;
+        long answeredInterjections;
+        boolean last;
+
+        /** Written only by the thread, read by others. */
+        final AtomicLong received = new AtomicLong();
+
+        Receiver(SocketChannel channel, ByteStreamVerifier expected) {
+            this.channel = channel;
+            this.expected = expected;
+        }
+    }
+
+    FanoutSubscribers(EncodedPubSubTraffic wire) throws IOException {
+        this.wire = wire;
+    }
+
+    /** Connects one more subscriber; must be called before {@link #run}. */
+    void add(int port) throws IOException {
+        LineProtocolConnection link = new LineProtocolConnection(port);
+        Receiver receiver = new Receiver(link.channel(), wire.pushes());
+        all.add(receiver);
+        wire.dialect().open(link);
+        wire.dialect().subscribe(link, wire.subject());
+        receiver.expected.receive(link.rest());
+        receiver.channel.configureBlocking(false);
+        var _ = receiver.channel.register(selector, SelectionKey.OP_READ, receiver);
+    }
+
+    /** The total number of received messages. */
+    long received() {
+        long sum = 0;
+        for (Receiver receiver : all) {
+            sum += receiver.received.getAcquire();
+        }
+        return sum;
+    }
+
+    /** The number of messages that the slowest subscriber has received. */
+    long slowest() {
+        long least = Long.MAX_VALUE;
+        for (Receiver receiver : all) {
+            least = Math.min(least, receiver.received.getAcquire());
+        }
+        return least;
+    }
+
+    /** Requests a last answer for each subscriber, which shows that no more messages follow. Then {@link #run} ends. */
+    void end() {
+        ending = true;
+        selector.wakeup();
+    }
+
+    /** Receives until all subscribers have their last answer. */
+    void run() throws IOException {
+        open = all.size();
+        boolean asked = false;
+        while (open > 0) {
+            selector.select(this::ready);
+            LockSupport.parkNanos(PAUSE_NANOS);
+            if (ending && !asked) {
+                asked = true;
+                askLast();
+            }
+        }
+    }
+
+    private void askLast() throws IOException {
+        for (Receiver receiver : all) {
+            receiver.expected = wire.last();
+            receiver.answeredInterjections = 0;
+            receiver.last = true;
+            receiver.channel.write(ByteBuffer.wrap(wire.dialect().lastRequest()));
+        }
+    }
+
+    private void ready(SelectionKey key) {
+        Receiver receiver = (Receiver) key.attachment();
+        try {
+            receive(receiver);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        if (receiver.last && receiver.expected.items() > 0) {
+            key.cancel();
+            open--;
+        }
+    }
+
+    private void receive(Receiver receiver) throws IOException {
+        if (receiver.channel.read(in.clear()) < 0) {
+            throw new EOFException("the server closed a subscriber's connection");
+        }
+        ByteStreamVerifier expected = receiver.expected;
+        expected.receive(in.flip());
+        while (receiver.answeredInterjections < expected.interjections()) {
+            receiver.channel.write(ByteBuffer.wrap(wire.dialect().interjectionAnswer()));
+            receiver.answeredInterjections++;
+        }
+        if (!receiver.last) {
+            receiver.received.setRelease(expected.items());
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (Receiver receiver : all) {
+            receiver.channel.close();
+        }
+        selector.close();
+    }
+}

@@ -1,0 +1,39 @@
+package io.synap.bench.pubsub;
+
+import java.io.IOException;
+
+/**
+ * The protocol for publishing and subscribing on one kind of server: every byte sent and every byte expected.
+ * Thread-safe, no state.
+ */
+public interface PubSubDialect {
+    /** Sends the first messages of a new connection. */
+    void open(LineProtocolConnection link) throws IOException;
+
+    /** Creates all subscriptions; returns when the server has confirmed them. */
+    void subscribe(LineProtocolConnection link, PubSubTopology subject) throws IOException;
+
+    /** The request that publishes to a channel. */
+    byte[] publish(String channel, byte[] payload);
+
+    /** What to send after a batch of requests to get an answer; empty if each request is answered. */
+    byte[] batchEnd();
+
+    /** The answer to a batch of this many requests, each of which reaches this many subscribers. */
+    byte[] batchAnswer(int requests, int receivers);
+
+    /** What a subscriber receives. */
+    byte[] push(PubSubTopology subject, int channel, byte[] payload);
+
+    /** The last request of a subscriber, which shows that no more messages follow. */
+    byte[] lastRequest();
+
+    /** The answer to it, which follows all messages. */
+    byte[] lastAnswer();
+
+    /** A message that the server may send at any time between others; empty if it never does. */
+    byte[] interjection();
+
+    /** The required answer to it. */
+    byte[] interjectionAnswer();
+}

@@ -1,0 +1,64 @@
+package io.synap.bench.report;
+
+import java.util.OptionalDouble;
+
+/**
+ * One metric of a row: the samples of Synap and of one other server. Immutable.
+ *
+ * @param id stays the same across versions, because the guard and the chart use it
+ * @param guarded whether the guard compares it; extreme values such as the longest pause vary too much for that
+ * @param peer the name of the other server, even if {@code theirs} is empty
+ */
+public record BenchmarkMetric(
+        String id,
+        String title,
+        String unit,
+        MetricDirection better,
+        PerformanceTarget target,
+        boolean guarded,
+        SampleSeries ours,
+        String peer,
+        SampleSeries theirs) {
+
+    /** The result of comparing a metric with its target. */
+    public enum Mark {
+        PASS("✓"),
+        MISS("✗"),
+        NOT_JUDGED("");
+
+        private final String sign;
+
+        Mark(String sign) {
+            this.sign = sign;
+        }
+
+        String sign() {
+            return sign;
+        }
+    }
+
+    /** The median of Synap divided by that of the other server. */
+    public OptionalDouble ratio() {
+        OptionalDouble mine = ours.median();
+        OptionalDouble other = theirs.median();
+        return mine.isPresent() && other.isPresent() && other.getAsDouble() != 0
+                ? OptionalDouble.of(mine.getAsDouble() / other.getAsDouble())
+                : OptionalDouble.empty();
+    }
+
+    public Mark mark() {
+        return switch (target) {
+            case PerformanceTarget.None() -> Mark.NOT_JUDGED;
+            case PerformanceTarget.Ratio(double bound) -> judge(ratio(), bound);
+            case PerformanceTarget.Own(double bound) -> judge(ours.median(), bound);
+        };
+    }
+
+    private Mark judge(OptionalDouble value, double bound) {
+        if (value.isEmpty()) {
+            return Mark.NOT_JUDGED;
+        }
+        boolean reached = better == MetricDirection.HIGHER ? value.getAsDouble() >= bound : value.getAsDouble() <= bound;
+        return reached ? Mark.PASS : Mark.MISS;
+    }
+}

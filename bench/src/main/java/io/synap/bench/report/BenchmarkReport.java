@@ -1,0 +1,100 @@
+package io.synap.bench.report;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The results of several suites, and the files that show them. Confined to one thread. */
+public final class BenchmarkReport {
+    private final Map<BenchmarkSuite, SuiteResults> suites = new EnumMap<>(BenchmarkSuite.class);
+
+    /** Rows that were added before are replaced by those of the same name. */
+    public void add(BenchmarkSuite suite, SuiteResults results) throws IOException {
+        SuiteResults earlier = suites.get(suite);
+        suites.put(suite, earlier == null ? results : earlier.updatedBy(results));
+    }
+
+    /** Adds a file that {@link #writeJson} has written, or the suites of a folder that {@link #writeFolder} has. */
+    public void read(Path path) throws IOException {
+        for (Path file : Files.isDirectory(path) ? stored(path) : List.of(path)) {
+            for (var suite : BenchmarkResultsFile.readSuites(file).entrySet()) {
+                add(suite.getKey(), suite.getValue());
+            }
+        }
+    }
+
+    private static List<Path> stored(Path folder) throws IOException {
+        List<Path> files = Stream.of(BenchmarkSuite.values())
+                .map(suite -> folder.resolve(suite.id() + ".json"))
+                .filter(Files::exists)
+                .toList();
+        if (files.isEmpty()) {
+            throw new IOException(folder + " has no results, such as kv.json");
+        }
+        return files;
+    }
+
+    public String text() {
+        return suites.values().stream().map(ConsoleTable::render).collect(Collectors.joining("\n"));
+    }
+
+    public void writeJson(Path file) throws IOException {
+        BenchmarkResultsFile.write(suites, file);
+    }
+
+    public void writeHtml(Path file) throws IOException {
+        Files.writeString(file, HtmlResultsWriter.render(suites));
+    }
+
+    /** Writes one document, and its charts next to it. */
+    public void writeMarkdown(Path file) throws IOException {
+        String stem = file.getFileName().toString().replaceFirst("\\.md$", "");
+        List<String> parts = new ArrayList<>();
+        for (var suite : suites.entrySet()) {
+            String chartFile =
+                    stem + (suites.size() == 1 ? "" : "-" + suite.getKey().id()) + ".svg";
+            parts.add(MarkdownResultsWriter.render(suite.getKey(), suite.getValue(), chartFile));
+            for (var chart :
+                    MarkdownResultsWriter.charts(suite.getValue(), chartFile).entrySet()) {
+                Files.writeString(file.resolveSibling(chart.getKey()), chart.getValue());
+            }
+        }
+        Files.writeString(file, String.join("\n", parts));
+    }
+
+    /** Writes each suite in all formats, and {@code index.html} with them and with the other suites in the folder. */
+    public void writeFolder(Path folder) throws IOException {
+        for (BenchmarkSuite suite : suites.keySet()) {
+            BenchmarkReport one = only(suite);
+            one.writeJson(folder.resolve(suite.id() + ".json"));
+            one.writeMarkdown(folder.resolve(suite.id() + ".md"));
+            one.writeHtml(folder.resolve(suite.id() + ".html"));
+        }
+        BenchmarkReport all = new BenchmarkReport();
+        all.read(folder);
+        all.writeHtml(folder.resolve("index.html"));
+    }
+
+    /** Writes a page for each suite, with the names that they have in the manual. */
+    public void writeManual(Path folder) throws IOException {
+        for (BenchmarkSuite suite : suites.keySet()) {
+            only(suite)
+                    .writeMarkdown(
+                            folder.resolve(suite == BenchmarkSuite.KV ? "benchmarks.md" : "benchmarks-" + suite.id() + ".md"));
+        }
+    }
+
+    private BenchmarkReport only(BenchmarkSuite suite) {
+        BenchmarkReport one = new BenchmarkReport();
+        one.suites.putAll(suites);
+        one.suites.keySet().retainAll(Set.of(suite));
+        return one;
+    }
+}

@@ -1,0 +1,213 @@
+package io.synap.bench.report;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.bench.system.MachineInfo;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/** Reads and writes results with all samples as a JSON file, which the guard compares. Thread-safe, no state. */
+public final class BenchmarkResultsFile {
+    private static final int FORMAT = 1;
+    /** The other server in older results, which do not contain its name. */
+    private static final String ONLY_PEER_BEFORE = "Redis";
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private BenchmarkResultsFile() {}
+
+    public static void write(SuiteResults results, Path file) throws IOException {
+        write(tree(results), file);
+    }
+
+    /** The file has the rows of all suites, each with the name of its suite. */
+    static void write(Map<BenchmarkSuite, SuiteResults> suites, Path file) throws IOException {
+        SuiteResults first = suites.values().iterator().next();
+        ObjectNode root = tree(new SuiteResults(first.machine(), first.command(), List.of()));
+        ObjectNode runs = root.putObject("suites");
+        suites.forEach((suite, results) -> {
+            runs.putObject(suite.id())
+                    .put("command", results.command())
+                    .set("machine", JSON.valueToTree(results.machine()));
+            results.rows().forEach(row -> root.withArrayProperty("rows").add(row(row).put("suite", suite.id())));
+        });
+        write(root, file);
+    }
+
+    private static ObjectNode tree(SuiteResults results) {
+        ObjectNode root = JSON.createObjectNode();
+        root.put("format", FORMAT);
+        root.put("command", results.command());
+        root.set("machine", JSON.valueToTree(results.machine()));
+        ArrayNode rows = root.putArray("rows");
+        results.rows().forEach(row -> rows.add(row(row)));
+        return root;
+    }
+
+    private static void write(ObjectNode root, Path file) throws IOException {
+        Files.writeString(file, JSON.writerWithDefaultPrettyPrinter().writeValueAsString(root) + "\n");
+    }
+
+    /** The rows of all suites in the file. */
+    public static SuiteResults read(Path file) throws IOException {
+        JsonNode root = open(file);
+        return results(root, root.path("rows"), _ -> true);
+    }
+
+    /** Older files have one suite, which only their command names. */
+    static Map<BenchmarkSuite, SuiteResults> readSuites(Path file) throws IOException {
+        JsonNode root = open(file);
+        Map<BenchmarkSuite, SuiteResults> suites = new LinkedHashMap<>();
+        List<String> command = List.of(root.path("command").asText().split(" ", -1));
+        for (BenchmarkSuite suite : BenchmarkSuite.values()) {
+            if (root.path("suites").has(suite.id())) {
+                suites.put(
+                        suite,
+                        results(
+                                root.path("suites").path(suite.id()),
+                                root.path("rows"),
+                                row -> row.path("suite").asText().equals(suite.id())));
+            } else if (!root.has("suites") && command.indexOf(suite.id()) == command.indexOf("bench") + 1) {
+                suites.put(suite, results(root, root.path("rows"), _ -> true));
+            }
+        }
+        if (suites.isEmpty()) {
+            throw new IOException(file + " has the results of no known suite");
+        }
+        return suites;
+    }
+
+    private static JsonNode open(Path file) throws IOException {
+        JsonNode root;
+        try {
+            root = JSON.readTree(Files.readAllBytes(file));
+        } catch (JsonProcessingException e) {
+            throw new IOException(file + " is not JSON: " + e.getOriginalMessage(), e);
+        }
+        if (root.path("format").asInt() != FORMAT || !root.path("machine").isObject()) {
+            throw new IOException(file + " is not a benchmark result of format " + FORMAT);
+        }
+        return root;
+    }
+
+    private static SuiteResults results(JsonNode run, JsonNode all, Predicate<JsonNode> wanted) throws IOException {
+        List<BenchmarkRowResult> rows = new ArrayList<>();
+        for (JsonNode row : all) {
+            if (wanted.test(row)) {
+                rows.add(row(row));
+            }
+        }
+        return new SuiteResults(
+                JSON.treeToValue(run.path("machine"), MachineInfo.class),
+                run.path("command").asText(),
+                rows);
+    }
+
+    private static ObjectNode row(BenchmarkRowResult result) {
+        ObjectNode node = JSON.createObjectNode().put("row", result.row());
+        switch (result) {
+            case BenchmarkRowResult.Measured(
+                    String _,
+                    List<BenchmarkMetric> figures,
+                    List<String> notes,
+                    List<LineChartData> curves,
+                    List<ResourceFootprint> footprints) -> {
+                ArrayNode list = node.putArray("figures");
+                figures.forEach(figure -> list.add(figure(figure)));
+                ArrayNode texts = node.putArray("notes");
+                notes.forEach(texts::add);
+                node.set("curves", JSON.valueToTree(curves));
+                node.set("footprints", JSON.valueToTree(footprints));
+            }
+            case BenchmarkRowResult.Skipped(String _, String reason) -> node.put("skipped", reason);
+            case BenchmarkRowResult.Failed(String _, String reason) -> node.put("failed", reason);
+        }
+        return node;
+    }
+
+    private static BenchmarkRowResult row(JsonNode node) throws IOException {
+        String name = node.path("row").asText();
+        if (node.has("skipped")) {
+            return new BenchmarkRowResult.Skipped(name, node.path("skipped").asText());
+        }
+        if (node.has("failed")) {
+            return new BenchmarkRowResult.Failed(name, node.path("failed").asText());
+        }
+        List<BenchmarkMetric> figures = new ArrayList<>();
+        node.path("figures").forEach(figure -> figures.add(figure(figure)));
+        List<String> notes = new ArrayList<>();
+        node.path("notes").forEach(note -> notes.add(note.asText()));
+        return new BenchmarkRowResult.Measured(
+                name,
+                figures,
+                notes,
+                list(node.path("curves"), LineChartData.class),
+                list(node.path("footprints"), ResourceFootprint.class));
+    }
+
+    private static <T> List<T> list(JsonNode array, Class<T> type) throws IOException {
+        List<T> items = new ArrayList<>();
+        for (JsonNode item : array) {
+            items.add(JSON.treeToValue(item, type));
+        }
+        return items;
+    }
+
+    private static ObjectNode figure(BenchmarkMetric figure) {
+        ObjectNode node = JSON.createObjectNode()
+                .put("id", figure.id())
+                .put("title", figure.title())
+                .put("unit", figure.unit())
+                .put("better", figure.better().name().toLowerCase(Locale.ROOT))
+                .put("guarded", figure.guarded())
+                .put("peer", figure.peer());
+        switch (figure.target()) {
+            case PerformanceTarget.None() -> {}
+            case PerformanceTarget.Ratio(double bound) -> node.put("target_ratio", bound);
+            case PerformanceTarget.Own(double bound) -> node.put("target", bound);
+        }
+        figure.ours().median().ifPresent(median -> node.put("ours", median));
+        figure.theirs().median().ifPresent(median -> node.put("theirs", median));
+        figure.ours().spread().ifPresent(spread -> node.put("ours_spread", spread));
+        figure.theirs().spread().ifPresent(spread -> node.put("theirs_spread", spread));
+        figure.ratio().ifPresent(ratio -> node.put("ratio", ratio));
+        node.set("ours_samples", JSON.valueToTree(figure.ours().samples()));
+        node.set("theirs_samples", JSON.valueToTree(figure.theirs().samples()));
+        return node;
+    }
+
+    private static BenchmarkMetric figure(JsonNode node) {
+        PerformanceTarget target = PerformanceTarget.none();
+        if (node.has("target_ratio")) {
+            target = new PerformanceTarget.Ratio(node.path("target_ratio").asDouble());
+        } else if (node.has("target")) {
+            target = new PerformanceTarget.Own(node.path("target").asDouble());
+        }
+        return new BenchmarkMetric(
+                node.path("id").asText(),
+                node.path("title").asText(),
+                node.path("unit").asText(),
+                MetricDirection.valueOf(node.path("better").asText().toUpperCase(Locale.ROOT)),
+                target,
+                node.path("guarded").asBoolean(),
+                samples(node.path("ours_samples")),
+                node.path("peer").asText(ONLY_PEER_BEFORE),
+                samples(node.path("theirs_samples")));
+    }
+
+    private static SampleSeries samples(JsonNode node) {
+        List<Double> samples = new ArrayList<>();
+        node.forEach(sample -> samples.add(sample.asDouble()));
+        return new SampleSeries(samples);
+    }
+}

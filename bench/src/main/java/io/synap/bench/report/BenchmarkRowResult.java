@@ -1,0 +1,28 @@
+package io.synap.bench.report;
+
+import java.util.List;
+
+/** The result of a row. */
+public sealed interface BenchmarkRowResult {
+    String row();
+
+    /** The metrics, all checked, and notes for the reader. */
+    record Measured(
+            String row, List<BenchmarkMetric> figures, List<String> notes, List<LineChartData> curves, List<ResourceFootprint> footprints)
+            implements BenchmarkRowResult {
+        public Measured(String row, List<BenchmarkMetric> figures, List<String> notes) {
+            this(row, figures, notes, List.of());
+        }
+
+        /** Rows do not measure footprints; their stage does. */
+        public Measured(String row, List<BenchmarkMetric> figures, List<String> notes, List<LineChartData> curves) {
+            this(row, figures, notes, curves, List.of());
+        }
+    }
+
+    /** A program that the row needs is missing. */
+    record Skipped(String row, String reason) implements BenchmarkRowResult {}
+
+    /** The row could not be measured, or a check failed. */
+    record Failed(String row, String reason) implements BenchmarkRowResult {}
+}

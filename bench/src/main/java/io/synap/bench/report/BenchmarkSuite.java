@@ -1,0 +1,286 @@
+package io.synap.bench.report;
+
+import java.util.Locale;
+
+/** The groups of rows, with the descriptions of their methods. */
+public enum BenchmarkSuite {
+    KV("Benchmarks: keys", """
+        - All servers run on the same machine with default settings except for persistence. For each row they start in
+          empty folders, are warmed up (for the JIT, and so that all hold the same keys) and are measured in turns. A
+          figure is the median of its rounds, a ratio the median of Synap divided by that of the other server. "At
+          least" is the target: a minimum where more is better, a maximum where less is better.
+        - **Throughput** is driven by redis-benchmark: 50 clients, 1,000,000 random keys that all exist, values of 64
+          bytes. Synap gets each load for four seconds first. A round then takes about a second for each server.
+          The generator's single thread is often the bottleneck. So **server CPU
+          per operation** (user and system time of the server's process, until it is idle again) says more than
+          throughput, and is more stable on a shared machine. The processes that Redis forks for saving are not counted,
+          in its favour. What is said of Redis here also applies to Valkey.
+        - Redis runs with `--save ''`, so that it takes no snapshots, and with `--appendonly` as the row says.
+        - **memory**: `VmRSS` without persistence, after the same five million SETs. Heap and pauses are from the JVM's
+          unified log. Pauses are those during the mixed load: 80 % GET, 20 % SET, eight connections, pipeline 16, as
+          fast as the server answers.
+        - **stores** has one generator for all servers, also for those with another protocol: eight blocking connections
+          in the benchmark's process each send 16 requests for random keys and wait for the replies. Every value that is
+          read is compared with the one that was set. No server has persistence. Each gets up to 1,000,000 keys of 16
+          bytes with values of 64 bytes, and then the row's load to warm up: 12 seconds for Hazelcast and Infinispan.
+          - memcached: the text protocol, a pipeline of `set`, and one `get` for 16 keys. It has its four threads, and
+            4 GB as its limit, so that it evicts nothing.
+          - Hazelcast: one member, pipelines of `IMap.set` and `IMap.get` with byte arrays, in its binary client protocol.
+          - Infinispan: its RESP endpoint with the default local cache, without the rest of Infinispan Server.
+          - Hazelcast and Infinispan run on the benchmark's JDK with G1 and up to 2 GB of heap. Their memory per key is
+            the growth of the live objects after a full collection. That is in their favour: their processes need more.
+            For the others it is the growth of `VmRSS`, which for Synap includes compiled code and its heap.
+        - **latency** is an **open loop**: requests are sent on a fixed schedule, whether or not earlier ones were
+          answered. Latency counts from the scheduled time, so a stall counts for every request that it delayed (no
+          coordinated omission). The generator sleeps about 50 µs between turns, which is part of every latency for all.
+          It has 16 connections and 100,000 keys, and a fifth of the requests are SET. The rate doubles from
+          25,000 a second until it is not **sustained**, which means that the median latency exceeds 5 ms. Three more
+          rates find the limit within 9 %. A rate runs for up to 0.4 s a round, and the curves join all rounds. At
+          high rates several requests share a packet, as in a pipeline. The generator also measures how late it sends. If
+          that is more than a quarter of the median latency, the limit is the generator's, and a note says so.
+        - A row fails, and has no figure, if there are error replies, missing keys, a wrong number of keys, or fewer
+          processed commands than were sent.
+        - `synap bench kv` also measures the rows of [size](benchmarks-size.md), [collections](benchmarks-collections.md)
+          and [http](benchmarks-http.md). Their methods are described there.
+        """),
+    SIZE("Benchmarks: millions of keys", """
+        - Servers, rounds and ratios are as for [the keys](benchmarks.md).
+        - **growth**: one load grows from 10,000 to 10,000,000 keys. At each size, memory is `VmRSS` divided by the
+          keys, and eight connections send GET, and then SET, of random keys.
+        - **restart**: from the start of the process (for Synap, of the launcher script) to the first correct answer to
+          a GET, which is sent every millisecond. Synap restarts from a snapshot with nine tenths of the keys and the
+          log of the last tenth, Redis from the RDB file of SAVE, without a log.
+        - **snapshot** is an open loop, like the row *latency* of the keys. All servers keep a log with an fsync each
+          second.
+        """),
+    COLLECTIONS("Benchmarks: collections", """
+        - Servers, rounds, ratios and the generator are as for the throughput of [the keys](benchmarks.md). A round has
+          500,000 commands.
+        """),
+    QUEUE("Benchmarks: queues", """
+        - All servers run on the same machine as the generator, with default settings except for ports, folders and
+          persistence. For each row they start in empty folders, are warmed up with its load, and are measured in turns.
+          A figure is the median of its rounds, a ratio the median of Synap divided by that of the other
+          server. "At least" is the target: a minimum where more is better, a maximum where less is better.
+        - **The generator** is the same for all servers: a closed loop of blocking connections, one thread each, in the
+          benchmark's process. Messages have 100 bytes. It shares the machine, so **server CPU per message** (user
+          and system time of the server's process) says more than throughput. The note below a
+          row has the generator's own CPU for each server.
+        - Clients: Synap and Redis use the same plain RESP connection, RabbitMQ `com.rabbitmq:amqp-client` and NATS
+          `io.nats:jnats`, their own libraries.
+        - **everysec**: on one queue publishers send 32 messages and wait until all are confirmed, while receivers take
+          up to 32 and acknowledge them. The number of messages in progress is limited, so that neither side runs ahead.
+          A message counts when it is acknowledged. The row fails if a confirmed message is never received, or one is
+          received twice.
+          - Synap: `QMPUBLISH` 32, `QRECEIVE COUNT 32`, `QACK` 32, fsync each second.
+          - RabbitMQ: persistent messages, 32 outstanding confirms, prefetch 32, one multiple ack for 32. `classic` is a
+            durable classic queue, `quorum` a quorum queue with one member, which writes and syncs before it confirms.
+          - Redis list: `RPUSH` of 32, 32 × `LMOVE` to the receiver's own list in a pipeline, `LTRIM` of that list as
+            ack; AOF with an fsync each second.
+          - NATS JetStream: file storage with its default sync interval (two minutes), 32 outstanding publish acks, pull
+            fetch of 32, each message acknowledged explicitly.
+        - **always**: 50 publishers with one connection each send a message and wait for its confirm. Synap and Redis
+          sync before they answer. There are no receivers.
+        - **memory**: `VmRSS` with this many messages and no receivers, minus that of the same server when empty,
+          divided by the messages. It includes everything that the server allocated while it worked. For brokers that
+          keep messages on disk it includes only what is in memory.
+        - **depth**: one server has a queue with 5,000 messages and one with the number shown. Messages are published to
+          and received from each in turns, so the depth stays the same. Restarts are from a snapshot of nine tenths and
+          the log of the rest, from the start of the launcher until `QLEN` returns the right number.
+        """),
+    STREAM("Benchmarks: event streams", """
+        - All servers run on the same machine as the generator, with default settings except for ports, folders and
+          persistence. For each row they start in empty folders, are warmed up with its load, and are measured in turns.
+          A figure is the median of its rounds, a ratio the median of Synap divided by that of the other
+          server. "At least" is the target: a minimum where more is better, a maximum where less is better.
+        - **The generator** is the same for all servers: a closed loop of blocking connections, one thread each, in the
+          benchmark's process. Events have 100 bytes. It shares the machine, so **server CPU per event** (user and
+          system time of the server's process) says more than throughput. The note below a row
+          has the generator's own CPU for each server. The processes that Redis forks for saving are not counted, in its
+          favour.
+        - Clients: Synap and Redis use the same plain RESP connection and commands, NATS `io.nats:jnats`.
+        - **append**: `XADD room * data <100 bytes>` in pipelines of 16 to one room, fsync each second. NATS JetStream:
+          file storage with its default sync interval (two minutes), 16 outstanding acks.
+        - **Kafka** is one process in KRaft mode, with the JVM options of its start script, and 12 seconds to warm up. The
+          topic has one partition, because a room has one order. The client is a plain connection with Kafka's protocol.
+          It sends the 16 events as one record batch with `acks=all`, without compression or idempotence. A fetch
+          returns one batch of 100, which Kafka sends from its file without decoding it.
+        - By default Kafka leaves syncing to the operating system and relies on replicas. Here it has one replica and
+          `log.flush.interval.ms=1000`. So it confirms before it syncs, and a power cut loses about a second, as with
+          `everysec`. It keeps events in files: its `VmRSS` does not contain the page cache, and grows only until its
+          heap of 1 GB has been used once. So its figure in **memory** is not a cost per event.
+        - **read**: `XRANGE room (last + COUNT 100`. Each connection reads the whole room repeatedly. Every reply is
+          read completely and its events are counted.
+        - **memory**: `VmRSS` with this many events, minus that of the same server when empty, divided by the events.
+        - **latency**: the open loop of [the keys](benchmarks.md) with `XADD` of 64 bytes to eight rooms, which are deleted
+          after each rate. It measures only the servers that speak the Redis protocol.
+        """),
+    PUBSUB("Benchmarks: pub/sub", """
+        - All servers run on the same machine as the generator, with default settings except for ports, and without
+          persistence. For each row they start, are warmed up with its load, and are measured in turns. A
+          figure is the median of its rounds, a ratio the median of Synap divided by that of the other server. "At
+          least" is the target: a minimum where more is better, a maximum where less is better.
+        - **The generator** is the same for all servers and runs in the benchmark's process: one
+          thread publishes on one connection, another reads the connections of all subscribers. Messages are encoded in
+          advance, and received bytes are compared with the expected ones instead of being parsed. The reader sleeps 0.2
+          ms between turns, so that one read returns many messages. The note below a row has the generator's own CPU.
+        - **Server CPU per delivery** (user and system time of the server's process) says more
+          than deliveries per second, which the round trips of one connection limit.
+        - The publisher sends 16 messages of 100 bytes, waits for their answers and sends the next 16. Synap and Redis
+          answer each `PUBLISH`. NATS does not, so a `PING` follows each 16 messages, and the publisher waits for its
+          `PONG`. It also waits while the slowest subscriber is more than 4 MB behind, so that no server disconnects it
+          or drops messages.
+        - A delivery is one message received by one subscriber. The row fails if a delivery is missing, duplicated, out
+          of order or different. At the end each subscriber requests one more answer, so that no message is still on its
+          way.
+        - Clients: Synap and Redis use the same RESP2 commands, NATS its text protocol with core subscriptions.
+        - **resp-1**, **resp-10**: one channel.
+        - **patterns**: ten subscribers with the same 1,000 patterns `news.00042.*`, of which one matches (`PSUBSCRIBE`;
+          in NATS the same subjects with a wildcard).
+        - **many-channels**: one subscriber with 10,000 channels, to which messages are published in turn.
+        """),
+    HTTP("Benchmarks: HTTP", """
+        - **http**: wrk reads and writes one key with 64 bytes, on 50 connections without a pipeline. Redis and Valkey have
+          no HTTP, so the CPU time of an HTTP GET stands beside that of their own GET of the same key, which
+          redis-benchmark sends in the same way. The servers take turns, and a figure is the median of its rounds.
+        - **latency**: the open loop of [the keys](benchmarks.md), from 10,000 requests a second on. A request does not
+          wait for the response to the one before it, so high rates use the pipelining of HTTP/1.1.
+        - **monitor**: the cost of [recording the server's own requests](api-requests.md), with storing and folding. A
+          recorded key and another one take turns on one server.
+        """),
+    LOGS("Benchmarks: logs", """
+        - Each row starts a server with default settings and persistence, and uses only its public API. The client shares
+          the machine. A figure is the median of its rounds. A time is the median of the requests that one client sends
+          in 150 ms, after a round that is not counted.
+        - The lines are generated from a seed: 14 kinds of messages of seven services, with random numbers, addresses and
+          ids. Real logs have more patterns, and usually compress better.
+        - **lines**: four senders post a day of logs, a million lines unless `--keys` says otherwise, 4,000 in a request.
+          The rate counts until the worker has committed the lines, the CPU time until the index has them too. Searches,
+          LogQL and exports read these lines. The row fails if a line is missing or an answer is partial.
+        - **tail**: 100 lines every 10 ms. A line is timed from the scheduled time of its request to its event.
+        - **files**: the upload of a file into a project of its own, its analysis, and questions about the result.
+        - **mine**: the command [`synap logs mine`](log-patterns.md) writes the patterns of 500,000 lines, without a server.
+        - **requests**: four senders post batches of 1,000 [records](api-requests.md) of 400 endpoints.
+        - **jobs**: the server answers when a [job](jobs.md) is on disk, so these figures depend on the disk.
+        """),
+    FEATURES("Benchmarks: features", """
+        - **tls**, **auth**, **rate-limit**, **tracing**: a server with the feature and one without take turns under the same
+          load from 50 connections. A figure is the median of its rounds. Two processes differ by some percent even if
+          their settings are the same. The rate limit is never reached, and the spans go to a collector that drops them.
+        - **lists**: the median time of a request whose work grows with the number of queues, patterns or projects.
+        - **idle**: empty servers with persistence and without requests, from 8 seconds after their start.
+        """),
+    WEBSOCKET("Benchmarks: WebSockets", """
+        - The server runs on the same machine as the generator, with default settings except for ports and, for idle
+          connections, `http.connections_max`. A figure is the median of its rounds. "At least" is the target: a minimum
+          where more is better, a maximum where less is better.
+        - **The generator** is one thread in the benchmark's process. It reads all WebSockets,
+          answers pings, and searches the bytes of a frame instead of parsing JSON. It sleeps 0.5 ms between turns, so
+          that not every frame wakes it; this is part of every latency. The note below a row has its own CPU. The row
+          fails if the server closes a WebSocket.
+        - **room-1000**: 1,000 WebSockets follow one room at `/ws/streams/{room}`. One connection appends 100 events of
+          100 bytes a second with `XADD`, on a fixed schedule, with an fsync each second. Latency is the time from the
+          scheduled append until the frame is read, for each of the 100,000 deliveries a second. It includes the
+          generator's own turn through 1,000 sockets. Events are numbered: each must reach every WebSocket once and in
+          order.
+        - **idle-20000**: WebSockets at `/ws` that send only pongs. `VmRSS` after connecting and a minute later, minus
+          that of the same server after 500 other connections were opened and closed, divided by the connections.
+          Without persistence.
+        - **queue**: one WebSocket with `queue.subscribe`, 100 messages of 100 bytes in a frame, at most 1,000
+          unacknowledged ones, and one `queue.ack` for each frame. The queue is filled over RESP before. The time is
+          from the subscription to the answer to the last ack. Every message must arrive once, and the queue must be
+          empty at the end. fsync each second.
+        """),
+    CLIENT("Benchmarks: the Java client", """
+        - One Synap server with default settings except for ports (fsync each second) runs on the same machine as the
+          clients. Each library opens one connection to it in the benchmark's process: Synap's client a WebSocket,
+          Lettuce the Redis protocol. The libraries are measured in turns. A figure is the median of its rounds, a ratio
+          the median of Synap's client divided by that of Lettuce. "At least" is the target: a minimum where more is
+          better, a maximum where less is better.
+        - **kv**: one thread calls `set` or `get` while at most 1,000 calls wait for their answers. The callback of each
+          call checks its answer. Lettuce is measured with its defaults, where each call is written at once, and
+          *flushed*: automatic flushing is off, and the caller flushes after 64 calls and before it has to wait. Synap's
+          client batches automatically, and its `set` has a number in the session, so that it can be repeated safely.
+          "One by one" is the median time of a `get` that the calling thread waits for. CPU is the user and system time
+          of each process.
+        - **worker**: one worker processes messages of 100 bytes in batches and acknowledges them. They were published
+          before. The time is from its start until the last acknowledgement. Every message must be processed once, and
+          the queue must be empty at the end.
+        """),
+    SCALING("Benchmarks: scaling", """
+        - [Scaling](scaling.md) explains the model that these figures feed. Each is measured once, without other servers.
+        - **server**: one server without persistence gets keys, queues, groups and idle connections, one kind after the
+          other. *Heap* is the size of the live objects after a full garbage collection, *data* is `used_memory`. The sum
+          of the costs predicts both for ten times as many, which are then added and measured.
+        - **nodes**: a single server, and then one, two and three groups of three members, on this machine and without
+          clients. The figures are means of all nodes. CPU leaves out the JIT compilers. Connections and traffic are from
+          `ss`, without the headers of TCP. Then the first leader gets 1,000 messages for a channel without subscribers.
+        """),
+    SOAK("Soak run", """
+        - [The soak run](soak.md) describes the load, the kills and the checks.
+        - A step is a write and the check of an earlier one. Its time counts from the moment at which the schedule wanted
+          it. Steps during the warm-up, around a kill and while a sample is taken are left out.
+        - Growth is the median of the last third of a process' samples after its warm-up, minus that of the first third.
+        """),
+    REPLICA("Benchmarks: replicas", """
+        - Primary, replica and generator share the machine's cores. All kinds of server keep a log with an fsync each
+          second, and are measured one after the other. A replica begins with `REPLICAOF`. A figure is the median of its rounds, a
+          ratio the median of Synap divided by that of Redis. "At least" is the target: a minimum where more is better,
+          a maximum where less is better. A row fails unless the replica has the primary's keys at its end.
+        - **lag**: an open loop sends 50,000 SETs a second. Another client sets a key every 5 ms, and reads it from the
+          replica until the value is there. The lag is the time from the primary's reply to that of the replica.
+        - **cost**: redis-benchmark with 50 clients, against a primary with a replica and one without. CPU is that of the
+          primary alone. The replica takes its time from the same cores, which lowers the throughput too.
+        - `synap bench replica` also measures the rows of [sync](benchmarks-sync.md). Their methods are described there.
+        """),
+    SYNC("Benchmarks: replicas that are behind", """
+        - Servers, rounds and ratios are as for [the replicas](benchmarks-replica.md).
+        - **sync**: an empty replica copies the primary's keys while an open loop sends 20,000 requests a second, a fifth
+          of them SET. The copy is measured from `REPLICAOF` until the replica answers reads. Synap sends a snapshot that
+          was taken before, whose time is shown apart. Redis creates its snapshot while it sends it.
+        - **slow**: the replica's connection passes 1 MB a second, and the primary writes twice as much to its log. The
+          figure is the greatest growth of the primary's `VmRSS`, after the same load without a replica. The note
+          has the duration; `--seconds 40` makes it ten minutes.
+        """),
+    CLUSTER("Benchmarks: cluster", """
+        - Three members, three nodes of the other server and the generator share the machine's cores and its disk. Each
+          syncs a write on a majority before it answers. They are measured in turns. A figure is the median of
+          its rounds, a ratio the median of Synap divided by that of the other server. "At least" is the target: a
+          minimum where more is better, a maximum where less is better. CPU is that of all three processes.
+        - Synap gets two minutes of load first, because three JVMs compile the same code on these cores. It is several
+          times slower during the first minute. The other servers get four seconds, as does Synap with `--quick`.
+        - **set**: 50 connections to the leader each set a key that does not exist to 64 bytes, and wait for the answer.
+          Synap is sent SET, etcd Put over gRPC; both clients are plain sockets with one thread each. The row fails
+          unless the server has all keys.
+        - Hazelcast in **set** promises less than the others: it confirms when two of its three members have the value in
+          memory, and writes nothing to disk. Each `IMap.set` goes to the member that owns the key, in Hazelcast's binary
+          client protocol. It gets 45 seconds of load first.
+        - **queue**: the row *everysec* of [the queues](benchmarks-queue.md), with a quorum queue of three members.
+          Synap agrees on each receive and each ack before it answers. RabbitMQ pushes messages, and does not answer acks.
+        - **keys**: redis-benchmark with 50 clients and 1,000,000 keys, at the leader and at a single server with an
+          fsync each second. The writes beside the reads are an open loop on four connections; their CPU time is
+          counted with that of the reads.
+        - **idle**: an empty cluster without requests, from 8 seconds after it has a leader. Memory is that of the leader.
+        """);
+
+    private final String heading;
+    private final String method;
+
+    BenchmarkSuite(String heading, String method) {
+        this.heading = heading;
+        this.method = method;
+    }
+
+    /** Its name on the command line and in the names of files. */
+    public String id() {
+        return this == WEBSOCKET ? "ws" : name().toLowerCase(Locale.ROOT);
+    }
+
+    String heading() {
+        return heading;
+    }
+
+    String method() {
+        return method;
+    }
+}

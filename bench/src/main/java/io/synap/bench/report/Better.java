@@ -1,7 +1,0 @@
-package io.synap.bench.report;
-
-/** Whether a higher or a lower value is better. */
-public enum Better {
-    HIGHER,
-    LOWER
-}

@@ -1,0 +1,7 @@
+package io.synap.bench.report;
+
+/** Whether a higher or a lower value is better. */
+public enum MetricDirection {
+    HIGHER,
+    LOWER
+}

@@ -1,0 +1,159 @@
+package io.synap.bench.report;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/**
+ * Horizontal bars with the ratios to the other servers, for throughput and server CPU. A line at 1 marks the other
+ * server, and a line through a bar reaches from the worst pair of rounds to the best one. Colours follow the reader's light or dark theme. Thread-safe, no state.
+ */
+public final class SvgBarChart {
+    private static final int LETTER_WIDTH = 7;
+    private static final int VALUE_WIDTH = 80;
+    private static final int BAR_WIDTH_MAX = 390;
+    private static final int BAR_HEIGHT = 16;
+    private static final int BAR_STEP = 24;
+    private static final int PANEL_HEAD = 44;
+    private static final int MARGIN = 16;
+    private static final String STYLE = """
+          <style>
+            text { font: 13px system-ui, sans-serif; fill: #24292f; }
+            .title { font-weight: 600; }
+            .speed { fill: #1a7f5a; }
+            .cost { fill: #3b6fb6; }
+            .spread { stroke: #24292f; }
+            .peer { stroke: #8c959f; stroke-dasharray: 4 3; }
+            @media (prefers-color-scheme: dark) {
+              text { fill: #e6edf3; }
+              .spread { stroke: #e6edf3; }
+              .speed { fill: #3fb68b; }
+              .cost { fill: #6ea8fe; }
+            }
+          </style>
+        """;
+
+    private SvgBarChart() {}
+
+    static boolean hasBars(SuiteResults results) {
+        return !withRatio(results, ".throughput").isEmpty()
+                || !withRatio(results, ".cpu").isEmpty();
+    }
+
+    public static String render(SuiteResults results) {
+        List<BenchmarkMetric> speeds = withRatio(results, ".throughput");
+        List<BenchmarkMetric> costs = withRatio(results, ".cpu");
+        ResultColumns columns = ResultColumns.of(results);
+        String peer = columns.onlyPeer().orElse("each peer");
+        int left = 2 * MARGIN
+                + LETTER_WIDTH
+                        * Stream.concat(speeds.stream(), costs.stream())
+                                .mapToInt(figure -> columns.title(figure).length())
+                                .max()
+                                .orElse(0);
+        int width = left + BAR_WIDTH_MAX + VALUE_WIDTH;
+        int costTop = panelHeight(speeds);
+        int height = costTop + panelHeight(costs) + MARGIN;
+        StringBuilder svg = new StringBuilder(String.format(
+                Locale.ROOT,
+                "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%d\" height=\"%d\" viewBox=\"0 0 %d %d\""
+                        + " role=\"img\">\n",
+                width,
+                height,
+                width,
+                height));
+        svg.append("  <title>Synap and " + escape(peer) + ": throughput and server CPU per operation</title>\n")
+                .append(STYLE);
+        panel(svg, left, 0, "Throughput, " + peer + " = 1 (longer is better)", "speed", columns, speeds);
+        panel(
+                svg,
+                left,
+                costTop,
+                "Server CPU per operation, " + peer + " = 1 (shorter is better)",
+                "cost",
+                columns,
+                costs);
+        return svg.append("</svg>\n").toString();
+    }
+
+    private static List<BenchmarkMetric> withRatio(SuiteResults results, String ending) {
+        return results.figures()
+                .filter(figure -> figure.id().endsWith(ending))
+                .filter(figure -> figure.ratio().isPresent())
+                .toList();
+    }
+
+    private static int panelHeight(List<BenchmarkMetric> figures) {
+        return figures.isEmpty() ? 0 : PANEL_HEAD + figures.size() * BAR_STEP + MARGIN;
+    }
+
+    private static void panel(
+            StringBuilder svg, int left, int top, String title, String kind, ResultColumns columns, List<BenchmarkMetric> figures) {
+        if (figures.isEmpty()) {
+            return;
+        }
+        double largest = Math.max(
+                1,
+                figures.stream().mapToDouble(figure -> ratio(figure, 1)).max().orElse(1));
+        double scale = BAR_WIDTH_MAX / largest;
+        append(svg, "  <text class=\"title\" x=\"%d\" y=\"%d\">%s</text>\n", MARGIN, top + 28, escape(title));
+        int y = top + PANEL_HEAD;
+        for (BenchmarkMetric figure : figures) {
+            bar(svg, left, y, kind, columns.title(figure), figure, scale);
+            y += BAR_STEP;
+        }
+        double peer = left + scale;
+        append(
+                svg,
+                "  <line class=\"peer\" x1=\"%.1f\" y1=\"%d\" x2=\"%.1f\" y2=\"%d\"/>\n",
+                peer,
+                top + PANEL_HEAD - 6,
+                peer,
+                y - BAR_STEP + BAR_HEIGHT + 6);
+    }
+
+    private static void bar(
+            StringBuilder svg, int left, int y, String kind, String label, BenchmarkMetric figure, double scale) {
+        double ratio = figure.ratio().orElse(0);
+        int baseline = y + BAR_HEIGHT - 4;
+        append(svg, "  <text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text>\n", left - 10, baseline, escape(label));
+        append(
+                svg,
+                "  <rect class=\"%s\" x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" rx=\"2\"/>\n",
+                kind,
+                left,
+                y,
+                ratio * scale,
+                BAR_HEIGHT);
+        append(
+                svg,
+                "  <text x=\"%.1f\" y=\"%d\">%s</text>\n",
+                left + ratio(figure, 1) * scale + 8,
+                baseline,
+                NumberFormatter.showRatio(figure.ratio()));
+        append(
+                svg,
+                "  <path class=\"spread\" d=\"M%.1f %dH%.1f\"/>\n",
+                left + ratio(figure, 0) * scale,
+                y + BAR_HEIGHT / 2,
+                left + ratio(figure, 1) * scale);
+    }
+
+    /** The smallest ratio of any two rounds for the fraction 0, and the greatest for 1. */
+    private static double ratio(BenchmarkMetric figure, double fraction) {
+        double theirs = figure.theirs().quantile(1 - fraction).orElse(0);
+        return theirs == 0
+                ? figure.ratio().orElse(0)
+                : figure.ours().quantile(fraction).orElse(0) / theirs;
+    }
+
+    @SuppressWarnings("AnnotateFormatMethod") // every caller passes a literal
+    static void append(StringBuilder svg, String format, Object... values) {
+        svg.append(String.format(Locale.ROOT, format, values));
+    }
+
+    /** For the content of an element, in SVG and HTML. */
+    static String escape(String text) {
+        return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
+    }
+}

@@ -1,0 +1,141 @@
+package io.synap.bench.report;
+
+import static io.synap.bench.report.SvgBarChart.append;
+import static io.synap.bench.report.SvgBarChart.escape;
+
+import java.util.List;
+
+/**
+ * Draws a curve as SVG. Lines differ in colour and in dashes, and colours follow the reader's light or dark theme.
+ * Confined to one thread.
+ */
+final class SvgLineChart {
+    private static final int LEFT = 72;
+    private static final int TOP = 48;
+    private static final int PLOT_WIDTH = 500;
+    private static final int PLOT_HEIGHT = 260;
+    private static final int BOTTOM = TOP + PLOT_HEIGHT;
+    private static final int LEGEND = LEFT + PLOT_WIDTH + 24;
+    private static final int LEGEND_STEP = 22;
+    private static final int COLOURS = 6;
+    private static final String HEAD = """
+        <svg xmlns="http://www.w3.org/2000/svg" width="780" height="364" viewBox="0 0 780 364" role="img">
+          <style>
+            text { font: 13px system-ui, sans-serif; fill: #24292f; }
+            .title { font-weight: 600; }
+            .grid { stroke: #8c959f; stroke-opacity: 0.35; }
+            .line { fill: none; stroke: currentColor; stroke-width: 2; }
+            .dot { fill: currentColor; }
+            .s0 { color: #1a7f5a; }
+            .s1 { color: #cf222e; stroke-dasharray: 7 3; }
+            .s2 { color: #3b6fb6; stroke-dasharray: 2 3; }
+            .s3 { color: #9a6700; stroke-dasharray: 9 3 2 3; }
+            .s4 { color: #8250df; stroke-dasharray: 13 4; }
+            .s5 { color: #57606a; stroke-dasharray: 4 5; }
+            @media (prefers-color-scheme: dark) {
+              text { fill: #e6edf3; }
+              .s0 { color: #3fb68b; }
+              .s1 { color: #ff7b72; }
+              .s2 { color: #6ea8fe; }
+              .s3 { color: #e3b341; }
+              .s4 { color: #d2a8ff; }
+              .s5 { color: #adbac7; }
+            }
+          </style>
+        """;
+
+    private final LineChartData curve;
+    private final ChartAxisScale across;
+    private final ChartAxisScale up;
+    private final StringBuilder svg = new StringBuilder(HEAD);
+
+    private SvgLineChart(LineChartData curve) {
+        this.curve = curve;
+        List<LineChartData.Point> points =
+                curve.lines().stream().flatMap(line -> shown(line).stream()).toList();
+        across = ChartAxisScale.of(
+                points.stream().mapToDouble(LineChartData.Point::x).summaryStatistics(),
+                curve.x().logarithmic());
+        up = ChartAxisScale.of(
+                points.stream().mapToDouble(LineChartData.Point::y).summaryStatistics(),
+                curve.y().logarithmic());
+    }
+
+    static String render(LineChartData curve) {
+        SvgLineChart chart = new SvgLineChart(curve);
+        chart.frame();
+        for (int i = 0; i < curve.lines().size(); i++) {
+            chart.line(i, curve.lines().get(i));
+        }
+        return chart.svg.append("</svg>\n").toString();
+    }
+
+    private List<LineChartData.Point> shown(LineChartData.Line line) {
+        return line.points().stream()
+                .filter(point -> fits(point.x(), curve.x()) && fits(point.y(), curve.y()))
+                .toList();
+    }
+
+    private static boolean fits(double value, LineChartData.Axis axis) {
+        return Double.isFinite(value) && (value > 0 || !axis.logarithmic());
+    }
+
+    private void frame() {
+        append(svg, "  <title>%s</title>\n", escape(curve.title()));
+        append(svg, "  <text class='title' x='16' y='28'>%s</text>\n", escape(curve.title()));
+        for (double mark : across.marks()) {
+            append(svg, "  <path class='grid' d='M%.1f %dV%d'/>\n", x(mark), TOP, BOTTOM);
+            text(x(mark), BOTTOM + 18, "middle", NumberFormatter.showShort(mark));
+        }
+        for (double mark : up.marks()) {
+            append(svg, "  <path class='grid' d='M%d %.1fh%d'/>\n", LEFT, y(mark), PLOT_WIDTH);
+            text(LEFT - 8, y(mark) + 4, "end", NumberFormatter.showShort(mark));
+        }
+        text(LEFT + PLOT_WIDTH / 2.0, BOTTOM + 42, "middle", label(curve.x()));
+        append(
+                svg,
+                "  <text transform='translate(18 %d) rotate(-90)' text-anchor='middle'>%s</text>\n",
+                TOP + PLOT_HEIGHT / 2,
+                escape(label(curve.y())));
+    }
+
+    private static String label(LineChartData.Axis axis) {
+        return axis.label() + (axis.logarithmic() ? " (logarithmic)" : "");
+    }
+
+    private void line(int index, LineChartData.Line line) {
+        append(svg, "  <g class='s%d'>\n  <polyline class='line' points='", index % COLOURS);
+        shown(line).forEach(point -> append(svg, "%.1f,%.1f ", x(point.x()), y(point.y())));
+        svg.append("'/>\n");
+        for (LineChartData.Point point : shown(line)) {
+            String tip = "%s: %s %s at %s %s"
+                    .formatted(
+                            line.server(),
+                            NumberFormatter.show(point.y()),
+                            curve.y().unit(),
+                            NumberFormatter.show(point.x()),
+                            curve.x().unit());
+            append(
+                    svg,
+                    "  <circle class='dot' cx='%.1f' cy='%.1f' r='3.5'><title>%s</title></circle>\n",
+                    x(point.x()),
+                    y(point.y()),
+                    escape(tip));
+        }
+        int top = TOP + 8 + index * LEGEND_STEP;
+        append(svg, "  <path class='line' d='M%d %dh28'/>\n  </g>\n", LEGEND, top);
+        text(LEGEND + 36, top + 4, "start", line.server());
+    }
+
+    private void text(double x, double y, String anchor, String text) {
+        append(svg, "  <text x='%.1f' y='%.1f' text-anchor='%s'>%s</text>\n", x, y, anchor, escape(text));
+    }
+
+    private double x(double value) {
+        return LEFT + PLOT_WIDTH * across.position(value);
+    }
+
+    private double y(double value) {
+        return BOTTOM - PLOT_HEIGHT * up.position(value);
+    }
+}

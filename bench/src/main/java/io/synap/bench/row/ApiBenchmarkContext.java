@@ -1,0 +1,174 @@
+package io.synap.bench.row;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.bench.load.BenchHttpClient;
+import io.synap.bench.load.ClosedLoopGenerator;
+import io.synap.bench.report.MetricDirection;
+import io.synap.bench.report.BenchmarkMetric;
+import io.synap.bench.report.SampleSeries;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.CpuTimeSample;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+
+/** The server of an {@link ApiBenchmark}, ways to measure it, and the metrics so far. Confined to the measuring thread. */
+final class ApiBenchmarkContext {
+    static final int SENDERS = 4;
+
+    private static final Duration SLICE = Duration.ofMillis(150);
+    private static final Duration LOOK = Duration.ofMillis(20);
+    private static final Duration STALL_MAX = Duration.ofSeconds(60);
+
+    /** Something to time. */
+    interface Call {
+        void run() throws IOException, InterruptedException;
+    }
+
+    /** One of several requests; threads call it at the same time. */
+    interface Numbered {
+        void run(int number) throws IOException;
+    }
+
+    /** A number that the server reports. */
+    interface Count {
+        long read() throws IOException;
+    }
+
+    private final BenchmarkEnvironment stage;
+    private final BenchServer server;
+    private final Path dataFolder;
+    private final BenchHttpClient api;
+    private final SampleCollector samples = new SampleCollector();
+    private final Map<String, Supplier<BenchmarkMetric>> figures = new LinkedHashMap<>();
+
+    ApiBenchmarkContext(BenchmarkEnvironment stage, BenchServer server, Path dataFolder) {
+        this.stage = stage;
+        this.server = server;
+        this.dataFolder = dataFolder;
+        api = new BenchHttpClient(server.httpPort());
+    }
+
+    BenchmarkEnvironment stage() {
+        return stage;
+    }
+
+    BenchServer server() {
+        return server;
+    }
+
+    Path dataFolder() {
+        return dataFolder;
+    }
+
+    BenchHttpClient api() {
+        return api;
+    }
+
+    int rounds() {
+        return stage.settings().rounds();
+    }
+
+    /** This much work, or less in a quick run. */
+    int count(int full) {
+        return (int) stage.settings().count(full);
+    }
+
+    /** Creates a project, and returns its path. */
+    String project(String id) throws IOException {
+        api.post("/api/v1/projects", "{\"id\":\"" + id + "\"}");
+        return "/api/v1/projects/" + id;
+    }
+
+    /** Adds a sample. More is better for a unit that ends in {@code /s}. The guard leaves out times, which vary much. */
+    void add(String id, String title, String unit, double value) {
+        MetricDirection better = unit.endsWith("/s") ? MetricDirection.HIGHER : MetricDirection.LOWER;
+        samples.add(server.name(), id, value);
+        figures.putIfAbsent(
+                id,
+                () -> unit.equals("ms")
+                        ? samples.ownUnguarded(id, title, unit, better)
+                        : samples.own(id, title, unit, better));
+        stage.say(String.format(Locale.ROOT, "%s: %,.2f %s", title, value, unit));
+    }
+
+    /** Repeats a call for a moment in each round, and takes its median time. A first round is not counted. */
+    void time(String id, String title, Call call) throws IOException, InterruptedException {
+        for (int round = -1; round < rounds(); round++) {
+            List<Double> millis = new ArrayList<>();
+            long begin = System.nanoTime();
+            do {
+                long start = System.nanoTime();
+                call.run();
+                millis.add((System.nanoTime() - start) / 1e6);
+            } while (System.nanoTime() - begin < SLICE.toNanos());
+            if (round >= 0) {
+                add(id, title, "ms", new SampleSeries(millis).median().orElseThrow());
+            }
+        }
+    }
+
+    /** Times a GET whose answer must be whole, and must have something at this JSON pointer. */
+    void timeGet(String id, String title, String path, String pointer) throws IOException, InterruptedException {
+        time(id, title, () -> {
+            JsonNode answer = api.get(path);
+            JsonNode metadata = answer.path("metadata");
+            require(
+                    !answer.at(pointer).isMissingNode()
+                            && !metadata.path("partial").asBoolean()
+                            && !metadata.path("timed_out").asBoolean(),
+                    path + " has no whole answer with " + pointer + ": " + metadata);
+        });
+    }
+
+    CpuTimeSample usage() throws IOException {
+        return CpuTimeSample.now(server::cpuMicros);
+    }
+
+    /** Sends the requests from 0 to {@code count} with {@link #SENDERS} threads. */
+    void inParallel(int count, Numbered request) throws IOException, InterruptedException {
+        AtomicInteger next = new AtomicInteger();
+        Callable<Long> sender = () -> {
+            for (int number = next.getAndIncrement(); number < count; number = next.getAndIncrement()) {
+                request.run(number);
+            }
+            return 0L;
+        };
+        var _ = ClosedLoopGenerator.runAll(Collections.nCopies(SENDERS, sender));
+    }
+
+    /** Waits until a count is exactly this. It fails if the count goes beyond that, or stands still for a minute. */
+    void await(String what, long wanted, Count count) throws IOException {
+        long changed = System.nanoTime();
+        for (long before = -1, now = count.read(); now != wanted; before = now, now = count.read()) {
+            if (now != before) {
+                changed = System.nanoTime();
+            }
+            require(
+                    now < wanted && System.nanoTime() - changed < STALL_MAX.toNanos(),
+                    "the server has %d %s, expected %d".formatted(now, what, wanted));
+            LockSupport.parkNanos(LOOK.toNanos());
+        }
+    }
+
+    static void require(boolean holds, String otherwise) {
+        if (!holds) {
+            throw new MeasurementException(otherwise);
+        }
+    }
+
+    List<BenchmarkMetric> figures() {
+        return figures.values().stream().map(Supplier::get).toList();
+    }
+}

@@ -1,0 +1,213 @@
+package io.synap.bench.row;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.bench.load.BenchHttpClient;
+import io.synap.bench.load.LogLineGenerator;
+import io.synap.bench.system.CpuTimeSample;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.SplittableRandom;
+import java.util.StringJoiner;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The scripts of the smaller {@link ApiBenchmark}s. Thread-safe, no state. */
+final class ApiBenchmarkScripts {
+    private static final int FILE_LINES = 50_000;
+    private static final int BATCH_RECORDS = 1_000;
+    private static final int BATCHES = 300;
+    private static final int ENDPOINTS = 400;
+    private static final int JOBS = 500;
+    private static final int PROJECTS = 1_000;
+    private static final int PATTERNS = 20_000;
+    private static final int QUEUES = 1_000;
+
+    private ApiBenchmarkScripts() {}
+
+    /** The upload and the analysis of a file, and questions about the result. */
+    static void files(ApiBenchmarkContext run) throws IOException, InterruptedException {
+        BenchHttpClient api = run.api();
+        int lines = run.count(FILE_LINES);
+        long now = System.currentTimeMillis();
+        String text = new LogLineGenerator(1).text(lines, now - Duration.ofHours(1).toMillis(), now);
+        String size = grouped(lines) + " lines";
+        AtomicInteger projects = new AtomicInteger();
+        run.time("logs.file.upload", "upload and mining of " + size, () -> {
+            var _ = upload(run, run.project("upload-" + projects.incrementAndGet()), text);
+        });
+        String project = run.project("shop");
+        String analyses = project + "/analyses";
+        String request = "{\"wait\":true,\"file\":\"" + upload(run, project, text) + "\"";
+        run.time("logs.file.analysis", "analysis of " + size, () -> {
+            JsonNode answer = api.post(analyses, request + ",\"refresh\":true}");
+            // On a slow machine the server answers before the end.
+            if (answer.path("records").asLong() != lines) {
+                String path = analyses + "/" + answer.path("id").asText();
+                run.await(
+                        "analysed lines",
+                        lines,
+                        () -> api.get(path).path("records").asLong());
+            }
+        });
+        run.time("logs.file.repeated", "a repeated request for it", () -> {
+            ApiBenchmarkContext.require(api.post(analyses, request + "}").path("cached").asBoolean(), "the result was not stored");
+        });
+        String id = api.post(analyses, request + "}").path("id").asText();
+        run.timeGet("logs.file.result", "its stored result", analyses + "/" + id, "/result");
+        run.time("logs.file.report", "its report in HTML", () -> drain(api, analyses + "/" + id + "/export/html"));
+        run.time(
+                "logs.file.explain",
+                "its explanation by rules",
+                () -> api.post(project + "/explain", "{\"ai\":\"off\"}"));
+        for (int round = 0; round < run.rounds(); round++) {
+            api.post(analyses, "{\"refresh\":true}");
+            long start = System.nanoTime();
+            api.post(analyses, "{\"refresh\":true}");
+            run.add(
+                    "logs.file.accepted",
+                    "one more is accepted while others run",
+                    "ms",
+                    (System.nanoTime() - start) / 1e6);
+        }
+    }
+
+    private static String upload(ApiBenchmarkContext run, String project, String text) throws IOException {
+        JsonNode file = run.api().post(project + "/files?wait=true&name=app.log", text);
+        ApiBenchmarkContext.require(file.path("status").asText().equals("completed"), "the file was not mined: " + file);
+        return file.path("id").asText();
+    }
+
+    private static void drain(BenchHttpClient api, String path) throws IOException {
+        try (InputStream body = api.open(path)) {
+            ApiBenchmarkContext.require(body.transferTo(OutputStream.nullOutputStream()) > 0, path + " is empty");
+        }
+    }
+
+    /** Batches of requests until they are in their windows, and questions to the windows. */
+    static void requests(ApiBenchmarkContext run) throws IOException, InterruptedException {
+        String project = run.project("shop");
+        String monitor = "/api/v1/monitor";
+        String batch = batchOfRequests();
+        int batches = run.count(BATCHES);
+        long count = (long) batches * BATCH_RECORDS;
+        for (int round = -1; round < run.rounds(); round++) {
+            CpuTimeSample before = run.usage();
+            run.inParallel(batches, _ -> run.api().post(project + "/requests", batch));
+            run.await(
+                    "folded records",
+                    count * (round + 2),
+                    () -> run.api()
+                            .get(monitor + "/metrics/status?project=shop")
+                            .at("/data/0/folded")
+                            .asLong());
+            CpuTimeSample used = run.usage().since(before);
+            if (round >= 0) {
+                String title = "batches of requests, until they are in windows";
+                run.add("logs.requests.throughput", title, "records/s", used.perSecond(count));
+                run.add("logs.requests.cpu", title, "µs CPU/record", used.serverMicrosEach(count));
+            }
+        }
+        run.timeGet("logs.requests.windows", "a page of windows", monitor + "/metrics?project=shop", "/data/99");
+        run.timeGet(
+                "logs.requests.sum", "the sum of 400 series", monitor + "/metrics/aggregate?project=shop", "/total");
+        run.timeGet(
+                "logs.requests.endpoints",
+                "400 endpoints by p95",
+                monitor + "/endpoints?project=shop&order_by=p95Latency",
+                "/data/99");
+        run.timeGet(
+                "logs.requests.list",
+                "a page of failed requests",
+                monitor + "/requests?project=shop&status=500",
+                "/data/99");
+    }
+
+    private static String batchOfRequests() {
+        SplittableRandom random = new SplittableRandom(1);
+        StringJoiner batch = new StringJoiner(",", "[", "]");
+        for (int i = 0; i < BATCH_RECORDS; i++) {
+            String route = "/part-" + i % ENDPOINTS + "/";
+            batch.add(String.format(
+                    Locale.ROOT,
+                    "{\"method\":\"GET\",\"path\":\"%s%d\",\"endpoint\":\"%s:id\",\"status\":%d,\"duration_ms\":%.2f}",
+                    route,
+                    random.nextInt(100_000),
+                    route,
+                    i % 50 == 0 ? 500 : 200,
+                    20 * random.nextExponential()));
+        }
+        return batch.toString();
+    }
+
+    /** Jobs with a worker: each is on disk before it is answered. */
+    static void jobs(ApiBenchmarkContext run) throws IOException, InterruptedException {
+        BenchHttpClient api = run.api();
+        api.post("/api/v1/jobs", "{\"type\":\"mail\",\"handler\":\"worker\"}");
+        String queue = "/api/v1/queues/" + BenchHttpClient.encoded("{logs}:jobs:mail");
+        ApiBenchmarkContext.Numbered publish = number -> api.post("/api/v1/jobs/mail/run", "{\"payload\":" + number + "}");
+        ApiBenchmarkContext.Numbered work = _ -> {
+            JsonNode receipt =
+                    api.post(queue + "/receive", "{\"wait_ms\":5000}").findPath("receipt");
+            ApiBenchmarkContext.require(receipt.isTextual(), "a job was not delivered");
+            api.post(queue + "/messages/" + receipt.asText() + "/ack", "");
+        };
+        int jobs = run.count(JOBS);
+        for (int round = -1; round < run.rounds(); round++) {
+            CpuTimeSample before = run.usage();
+            run.inParallel(jobs, publish);
+            double rate = run.usage().since(before).perSecond(jobs);
+            run.inParallel(jobs, work);
+            if (round >= 0) {
+                run.add("logs.jobs.throughput", "jobs published by four clients", "jobs/s", rate);
+            }
+        }
+        run.time("logs.jobs.one", "one job: run, receive, ack", () -> {
+            publish.run(0);
+            work.run(0);
+        });
+        run.timeGet("logs.jobs.history", "a page of their history", "/api/v1/jobs/runs", "/data/0");
+    }
+
+    /** Lists that grow with their content: patterns, projects, and the metrics of queues. */
+    static void lists(ApiBenchmarkContext run) throws IOException, InterruptedException {
+        BenchHttpClient api = run.api();
+        int queues = run.count(QUEUES);
+        run.inParallel(queues, number -> api.put("/api/v1/queues/queue-" + number, "{}"));
+        run.time("lists.metrics", "/metrics with " + grouped(queues) + " queues", () -> drain(api, "/metrics"));
+
+        int patterns = run.count(PATTERNS);
+        String project = run.project("patterns");
+        CpuTimeSample before = run.usage();
+        var _ = upload(run, project, unlikeLines(patterns));
+        double cpu = run.usage().since(before).serverMicrosEach(patterns);
+        long found = api.get(project + "/streaming/stats").path("patterns").asLong();
+        ApiBenchmarkContext.require(found > patterns / 2, patterns + " different lines have only " + found + " patterns");
+        run.add("lists.pattern.cpu", "a line with a pattern of its own, just after the start", "µs CPU/line", cpu);
+        run.add(
+                "lists.pattern.heap",
+                "the heap of such a pattern",
+                "bytes",
+                run.server().metric("synap_logs_worker_memory_bytes") / found);
+        run.timeGet("lists.patterns", "a page of " + grouped(patterns) + " patterns", project + "/patterns", "/data/0");
+
+        int projects = run.count(PROJECTS);
+        run.inParallel(projects, number -> api.post(run.project("p" + number) + "/logs", "order 17 is paid"));
+        run.timeGet("lists.projects", "a page of " + grouped(projects) + " projects", "/api/v1/projects", "/data/0");
+    }
+
+    private static String unlikeLines(int lines) {
+        SplittableRandom random = new SplittableRandom(1);
+        StringBuilder text = new StringBuilder();
+        for (int i = 1; i <= lines * 6; i++) {
+            random.ints(7, 'g', 'z' + 1).forEach(text::appendCodePoint);
+            text.append(i % 6 == 0 ? '\n' : ' ');
+        }
+        return text.toString();
+    }
+
+    private static String grouped(int count) {
+        return String.format(Locale.ROOT, "%,d", count);
+    }
+}

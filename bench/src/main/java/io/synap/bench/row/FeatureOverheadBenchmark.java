@@ -1,0 +1,173 @@
+package io.synap.bench.row;
+
+import com.sun.net.httpserver.HttpServer;
+import io.synap.bench.load.RedisBenchmark;
+import io.synap.bench.load.WrkRunner;
+import io.synap.bench.report.MetricDirection;
+import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.server.SynapLauncher;
+import io.synap.bench.server.CustomSynapLauncher;
+import io.synap.bench.system.ExecutableFinder;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
+
+/**
+ * The CPU time of GET on a server with a feature, beside a server without it. Confined to the measuring thread.
+ *
+ * @param programs what it needs; with {@code wrk} the load is HTTP, otherwise the Redis protocol in pipelines of 16
+ */
+record FeatureOverheadBenchmark(String name, String title, List<String> programs, Feature feature) implements BenchmarkRow {
+    private static final String WRK = "wrk";
+    private static final String REDIS_BENCHMARK = "redis-benchmark";
+    private static final String PLAIN = "plain Synap";
+    private static final int PIPELINE = 16;
+    private static final long COUNT = 1_500_000;
+    private static final int WARM_ROUNDS = 2;
+
+    /** Only every hundredth request is traced, so the JIT needs this long to compile the code that traces. */
+    private static final Duration HTTP_WARM_UP = Duration.ofSeconds(45);
+
+    static final List<BenchmarkRow> ALL = List.of(
+            new FeatureOverheadBenchmark("tls", "TLS", List.of(REDIS_BENCHMARK, "openssl"), FeatureOverheadBenchmark::tls),
+            new FeatureOverheadBenchmark("auth", "a login", List.of(REDIS_BENCHMARK), FeatureOverheadBenchmark::auth),
+            new FeatureOverheadBenchmark("rate-limit", "a rate limit", List.of(REDIS_BENCHMARK), FeatureOverheadBenchmark::rateLimit),
+            new FeatureOverheadBenchmark("tracing", "1 % traced", List.of(WRK), FeatureOverheadBenchmark::tracing));
+
+    /** Prepares what the feature needs, and calls {@code trial} once. */
+    interface Feature {
+        void with(BenchmarkEnvironment stage, Trial trial) throws IOException, InterruptedException;
+    }
+
+    /** Measures with these settings and environment of the server, and these options of redis-benchmark. */
+    interface Trial {
+        void run(List<String> settings, Map<String, String> environment, List<String> clientOptions)
+                throws IOException, InterruptedException;
+    }
+
+    private static void tls(BenchmarkEnvironment stage, Trial trial) throws IOException, InterruptedException {
+        Path folder = stage.children().temporaryFolder("synap-bench-tls-");
+        String openssl = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 1"
+                + " -subj /CN=localhost -addext subjectAltName=IP:127.0.0.1 -keyout key -out certificate";
+        var _ = stage.children()
+                .start(new ProcessBuilder(openssl.split(" ", -1)).directory(folder.toFile()))
+                .awaitSuccess("openssl", Duration.ofMinutes(1));
+        String certificate = folder.resolve("certificate").toString();
+        trial.run(
+                List.of("tls.resp=true", "tls.certificate=" + certificate, "tls.key=" + folder.resolve("key")),
+                Map.of(),
+                List.of("--tls", "--cacert", certificate));
+    }
+
+    private static void auth(BenchmarkEnvironment stage, Trial trial) throws IOException, InterruptedException {
+        String key = UUID.randomUUID().toString();
+        trial.run(List.of(), Map.of("SYNAP_AUTH_ADMIN_KEY", key), List.of("-a", key));
+    }
+
+    private static void rateLimit(BenchmarkEnvironment stage, Trial trial) throws IOException, InterruptedException {
+        trial.run(
+                List.of(
+                        "rate_limit.enabled=true",
+                        "rate_limit.requests_per_second=10000000",
+                        "rate_limit.burst_size=10000000"),
+                Map.of(),
+                List.of());
+    }
+
+    /** The spans go to a collector in this process, which only counts their bytes. */
+    private static void tracing(BenchmarkEnvironment stage, Trial trial) throws IOException, InterruptedException {
+        AtomicLong bytes = new AtomicLong();
+        HttpServer collector = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        collector.createContext("/v1/traces", exchange -> {
+            try (exchange) {
+                bytes.addAndGet(exchange.getRequestBody().transferTo(OutputStream.nullOutputStream()));
+                exchange.sendResponseHeaders(200, -1);
+            }
+        });
+        collector.start();
+        try {
+            trial.run(
+                    List.of(),
+                    Map.of(
+                            "OTEL_EXPORTER_OTLP_ENDPOINT",
+                                    "http://127.0.0.1:" + collector.getAddress().getPort(),
+                            "OTEL_TRACES_SAMPLER", "parentbased_traceidratio",
+                            "OTEL_TRACES_SAMPLER_ARG", "0.01"),
+                    List.of());
+        } finally {
+            collector.stop(0);
+        }
+        ApiBenchmarkContext.require(bytes.get() > 0, "the server has sent no spans");
+    }
+
+    @Override
+    public Optional<String> obstacle(BenchmarkEnvironment stage) {
+        return stage.ours() instanceof SynapLauncher
+                ? programs.stream()
+                        .filter(program -> !ExecutableFinder.installed(program))
+                        .map(program -> program + " is not installed")
+                        .findFirst()
+                : Optional.of("the server is already running");
+    }
+
+    @Override
+    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        SampleCollector samples = new SampleCollector();
+        String id = "features." + name + ".cpu";
+        feature.with(stage, (settings, environment, clientOptions) -> {
+            CustomSynapLauncher variant =
+                    new CustomSynapLauncher(stage.children(), (SynapLauncher) stage.ours(), settings, environment);
+            try (ServersUnderTest both =
+                    stage.start(List.of(variant, stage.ours()), PersistenceMode.NONE, UnaryOperator.identity())) {
+                int first = stage.settings().quick() ? -1 : -WARM_ROUNDS;
+                for (int round = first; round < stage.settings().rounds(); round++) {
+                    for (BenchServer server : stage.turns(round, both.all())) {
+                        boolean with = server.equals(both.ours());
+                        double cpu = cpuMicros(stage, server, with ? clientOptions : List.of(), round == first);
+                        stage.say(String.format(
+                                Locale.ROOT, "%s %s: %.3f µs CPU", with ? "with" : "without", title, cpu));
+                        if (round >= 0) {
+                            samples.add(with ? SynapLauncher.NAME : PLAIN, id, cpu);
+                        }
+                    }
+                }
+            }
+        });
+        String load = programs.contains(WRK) ? "HTTP GET, with " : "GET, pipeline 16, with ";
+        return new BenchmarkRowResult.Measured(
+                name, samples.beside(List.of(PLAIN), id, load + title, "µs CPU/op", MetricDirection.LOWER), List.of());
+    }
+
+    private double cpuMicros(BenchmarkEnvironment stage, BenchServer server, List<String> clientOptions, boolean empty)
+            throws IOException, InterruptedException {
+        int clients = stage.settings().clients();
+        if (programs.contains(WRK)) {
+            String url = HttpBenchmark.prepare(server, "bench:http");
+            long before = server.cpuMicros();
+            long requests = new WrkRunner(stage.children(), clients)
+                    .run(url, empty && !stage.settings().quick() ? HTTP_WARM_UP : Duration.ofSeconds(2))
+                    .requests();
+            return (double) (server.cpuMicros() - before) / requests;
+        }
+        RedisBenchmark driver = new RedisBenchmark(stage.children(), clients, clientOptions);
+        long count = stage.settings().count(COUNT);
+        if (empty) {
+            var _ = driver.run(server.port(), "SET", PIPELINE, count);
+        }
+        long before = server.cpuMicros();
+        var _ = driver.run(server.port(), "GET", PIPELINE, count);
+        return (double) (server.cpuMicros() - before) / count;
+    }
+}

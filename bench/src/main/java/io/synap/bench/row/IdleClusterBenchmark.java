@@ -1,0 +1,228 @@
+package io.synap.bench.row;
+
+import io.synap.bench.load.RespClient;
+import io.synap.bench.report.MetricDirection;
+import io.synap.bench.report.LineChartData;
+import io.synap.bench.report.BenchmarkMetric;
+import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.server.LaunchOptions;
+import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.server.RestartableSynapNode;
+import io.synap.bench.server.SynapLauncher;
+import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.TcpSocketStats;
+import io.synap.bench.system.ThreadCpuSampler;
+import io.synap.bench.system.ExecutableFinder;
+import io.synap.client.SynapClient;
+import io.synap.client.wire.Arguments;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
+
+/**
+ * The overhead of an idle node: alone, and in a cluster of one, two and three shard groups of three. Each further group
+ * adds the same to every node, so the first two clusters predict the third. Confined to the measuring thread.
+ */
+final class IdleClusterBenchmark implements BenchmarkRow {
+    private static final int MEMBERS = 3;
+    private static final int GROUPS = 3;
+
+    /** The cluster that the model is extended to: 99 nodes. */
+    private static final int MANY_GROUPS = 33;
+
+    private static final int MESSAGES = 1_000;
+    private static final String MESSAGE = "x".repeat(100);
+    private static final Duration FORWARDING = Duration.ofSeconds(1);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(1);
+
+    /** All are means of the nodes, except for the last one. */
+    private enum Cost {
+        CPU("idle CPU", "% of a core"),
+        RESIDENT("resident", "MiB"),
+        THREADS("threads", "threads"),
+        SOCKETS("connections", "sockets"),
+        TRAFFIC("idle traffic", "kB/s sent"),
+        PUBLISH("PUBLISH of 100 bytes, between nodes", "B each");
+
+        private final String title;
+        private final String unit;
+
+        Cost(String title, String unit) {
+            this.title = title;
+            this.unit = unit;
+        }
+
+        String id() {
+            return "scaling.nodes." + name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private final SampleCollector samples = new SampleCollector();
+    private final List<RestartableSynapNode> nodes = new ArrayList<>();
+    private final Map<Integer, Map<Cost, Double>> byNodes = new TreeMap<>();
+
+    @Override
+    public String name() {
+        return "nodes";
+    }
+
+    @Override
+    public Optional<String> obstacle(BenchmarkEnvironment stage) {
+        return ExecutableFinder.installed(TcpSocketStats.PROGRAM)
+                ? Optional.empty()
+                : Optional.of(TcpSocketStats.PROGRAM + " is not installed (package iproute2)");
+    }
+
+    @Override
+    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        Path folder = stage.newFolder(stage.ours());
+        try {
+            var _ = start(stage, folder, "single", 1);
+            observe(stage);
+            nodes.removeFirst().close();
+            for (int group = 1; group <= GROUPS; group++) {
+                List<RestartableSynapNode> members = start(stage, folder, "g" + group + "n", MEMBERS);
+                if (group > 1) {
+                    join(members, group);
+                }
+                observe(stage);
+            }
+        } finally {
+            nodes.forEach(RestartableSynapNode::close);
+            stage.children().delete(folder);
+        }
+        List<BenchmarkMetric> figures = new ArrayList<>();
+        List<LineChartData> curves = new ArrayList<>();
+        for (Cost cost : Cost.values()) {
+            figures.addAll(figures(cost));
+            curves.add(curve(cost));
+        }
+        String note = "a prediction is the line through the figures of 3 and 6 nodes; that for " + MANY_GROUPS * MEMBERS
+                + " nodes is the line through 3 and 9";
+        return new BenchmarkRowResult.Measured(name(), figures, List.of(note), curves);
+    }
+
+    private List<RestartableSynapNode> start(BenchmarkEnvironment stage, Path folder, String prefix, int count)
+            throws IOException, InterruptedException {
+        List<RestartableSynapNode> added =
+                ((SynapLauncher) stage.ours()).nodes(LaunchOptions.of(PersistenceMode.EVERYSEC, folder), prefix, count);
+        nodes.addAll(added);
+        RestartableSynapNode.start(added);
+        var _ = RestartableSynapNode.leader(added);
+        return added;
+    }
+
+    /** The group gets one shard, which is enough for the others to depend on it. */
+    private void join(List<RestartableSynapNode> members, int group) {
+        String list = members.stream().map(RestartableSynapNode::member).collect(Collectors.joining(","));
+        try (SynapClient client =
+                SynapClient.connect("127.0.0.1:" + nodes.getFirst().httpPort())) {
+            SynapClient patient = client.within(COMMAND_TIMEOUT);
+            patient.command("cluster.add_group", Arguments.none().text("nodes", list))
+                    .thenCompose(_ -> patient.command(
+                            "cluster.move",
+                            Arguments.none().integer("shard", group).integer("group", group)))
+                    .toCompletableFuture()
+                    .join();
+        } catch (CompletionException failed) {
+            throw new MeasurementException("group " + group + " was not added: " + failed.getCause(), failed);
+        }
+    }
+
+    private void observe(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        Set<Long> pids = new HashSet<>();
+        for (RestartableSynapNode node : nodes) {
+            pids.add(node.server().pid());
+        }
+        ThreadCpuSampler cpu = new ThreadCpuSampler(
+                pids.stream().map(pid -> Path.of("/proc", pid.toString())).toList());
+        // The first time lets the nodes finish their start, and the second one is measured.
+        Thread.sleep(stage.settings().steady());
+        TcpSocketStats before = TcpSocketStats.of(stage.children(), pids);
+        long beginNanos = System.nanoTime();
+        long cpuBefore = cpu.read().work();
+        Thread.sleep(stage.settings().steady());
+        double cores = (double) (cpu.read().work() - cpuBefore) / (System.nanoTime() - beginNanos);
+        TcpSocketStats after = TcpSocketStats.of(stage.children(), pids);
+        long endNanos = System.nanoTime();
+        double bytesPerNano = (double) (after.sentBytes() - before.sentBytes()) / (endNanos - beginNanos);
+        Map<Cost, Double> costs = new EnumMap<>(Cost.class);
+        costs.put(Cost.CPU, 100 * cores);
+        costs.put(Cost.SOCKETS, (double) after.count());
+        costs.put(Cost.TRAFFIC, bytesPerNano * 1e6);
+        for (RestartableSynapNode node : nodes) {
+            node.requireAlive();
+            costs.merge(Cost.RESIDENT, node.server().residentKib() / 1024.0, Double::sum);
+            costs.merge(Cost.THREADS, (double) node.threads(), Double::sum);
+        }
+        costs.replaceAll((_, sum) -> sum / nodes.size());
+        publish();
+        long sent = TcpSocketStats.of(stage.children(), pids).sentBytes() - after.sentBytes();
+        costs.put(Cost.PUBLISH, Math.max(0, sent - bytesPerNano * (System.nanoTime() - endNanos)) / MESSAGES);
+        byNodes.put(nodes.size(), costs);
+        stage.say(nodes.size() + " measured");
+    }
+
+    /** Nobody subscribes. The connection is closed before the count, so that its replies are not counted. */
+    private void publish() throws IOException, InterruptedException {
+        try (RespClient client = RestartableSynapNode.leader(nodes.subList(0, Math.min(MEMBERS, nodes.size())))
+                .server()
+                .connect()) {
+            for (int i = 0; i < MESSAGES; i++) {
+                client.text("PUBLISH", "news", MESSAGE);
+            }
+        }
+        Thread.sleep(FORWARDING);
+    }
+
+    private List<BenchmarkMetric> figures(Cost cost) {
+        List<BenchmarkMetric> figures = new ArrayList<>();
+        for (int count : byNodes.keySet()) {
+            figures.add(figure(cost, "" + count, count == 1 ? "single server" : count + " nodes", at(cost, count)));
+        }
+        int measured = GROUPS * MEMBERS;
+        int many = MANY_GROUPS * MEMBERS;
+        figures.add(figure(cost, measured + ".predicted", measured + " nodes, predicted", line(cost, 2, GROUPS)));
+        figures.add(figure(cost, many + ".predicted", many + " nodes, predicted", line(cost, GROUPS, MANY_GROUPS)));
+        return figures;
+    }
+
+    /** The cost with some groups, on the line through the costs with one and with the known number of groups. */
+    private double line(Cost cost, int knownGroups, int groups) {
+        double one = at(cost, MEMBERS);
+        return one + (at(cost, knownGroups * MEMBERS) - one) / (knownGroups - 1) * (groups - 1);
+    }
+
+    private double at(Cost cost, int count) {
+        return Objects.requireNonNull(Objects.requireNonNull(byNodes.get(count)).get(cost));
+    }
+
+    private BenchmarkMetric figure(Cost cost, String id, String title, double value) {
+        samples.add(SynapLauncher.NAME, cost.id() + "." + id, value);
+        return samples.ownUnguarded(cost.id() + "." + id, cost.title + ", " + title, cost.unit, MetricDirection.LOWER);
+    }
+
+    private LineChartData curve(Cost cost) {
+        List<LineChartData.Point> points = byNodes.keySet().stream()
+                .map(count -> new LineChartData.Point(count, at(cost, count)))
+                .toList();
+        return new LineChartData(
+                cost.id(),
+                cost.title + " as the cluster grows",
+                new LineChartData.Axis("cluster", "nodes", false),
+                new LineChartData.Axis(cost.title, cost.unit, false),
+                List.of(new LineChartData.Line(SynapLauncher.NAME, points)));
+    }
+}

@@ -1,0 +1,103 @@
+package io.synap.bench.row;
+
+import io.synap.bench.report.MetricDirection;
+import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.server.SynapLauncher;
+import io.synap.bench.system.ProcFile;
+import io.synap.bench.websocket.IdleWebSockets;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+
+/** The memory that an idle WebSocket uses at the server. Confined to the measuring thread. */
+final class IdleWebSocketBenchmark implements BenchmarkRow {
+    private static final int SOCKETS = 20_000;
+    private static final int QUICK_SOCKETS = 2_000;
+    /** These are opened and closed first, so that memory which the server needs only once is not counted. */
+    private static final int WARM_SOCKETS = 500;
+    /** The number of other files and connections of the server and of this process. */
+    private static final int OTHER_FILES = 400;
+
+    private static final Duration SETTLING = Duration.ofSeconds(60);
+    private static final Duration QUICK_SETTLING = Duration.ofSeconds(3);
+    private static final String PATH = "/ws";
+    private static final double BYTES_PER_KIB = 1024;
+
+    /** All in bytes. */
+    private record Memory(double resident, double heap, double direct) {
+        static Memory of(BenchServer server) throws IOException {
+            double heap = server.metric("synap_process_memory_bytes{type=\"heap_used\"}");
+            double direct = server.metric("synap_process_memory_bytes{type=\"direct\"}");
+            return new Memory(server.residentKib() * BYTES_PER_KIB, heap, direct);
+        }
+
+        Memory growthEach(Memory before, int count) {
+            return new Memory(
+                    (resident - before.resident) / count,
+                    (heap - before.heap) / count,
+                    (direct - before.direct) / count);
+        }
+    }
+
+    private final SampleCollector samples = new SampleCollector();
+
+    @Override
+    public String name() {
+        return "idle-20000";
+    }
+
+    @Override
+    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        boolean quick = stage.settings().quick();
+        Duration settling = quick ? QUICK_SETTLING : SETTLING;
+        int wanted = quick ? QUICK_SOCKETS : SOCKETS;
+        int count = (int) Math.min(wanted, ProcFile.openFilesMax() - OTHER_FILES);
+        String note;
+        try (ServersUnderTest serversUnderTest = stage.start(
+                List.of(stage.ours()),
+                PersistenceMode.NONE,
+                options -> options.withSettings("http.connections_max=" + 2 * SOCKETS))) {
+            BenchServer server = serversUnderTest.ours();
+            try (IdleWebSockets first = new IdleWebSockets(server.httpPort())) {
+                first.connect(WARM_SOCKETS, PATH);
+            }
+            Memory before = Memory.of(server);
+            try (IdleWebSockets idle = new IdleWebSockets(server.httpPort())) {
+                idle.connect(count, PATH);
+                Memory connected = Memory.of(server).growthEach(before, count);
+                stage.say(String.format(Locale.ROOT, "%,d connected: %,.0f B each", count, connected.resident()));
+                idle.pass(settling);
+                Memory settled = Memory.of(server).growthEach(before, count);
+                stage.say(String.format(Locale.ROOT, "settled: %,.0f B each", settled.resident()));
+                samples.add(SynapLauncher.NAME, id("connected"), connected.resident());
+                samples.add(SynapLauncher.NAME, id("settled"), settled.resident());
+                note = String.format(
+                        Locale.ROOT,
+                        "%,d WebSockets%s, %,d pings answered; growth that /metrics shows: heap %,.0f B each (with"
+                                + " garbage), direct memory %,.0f B each",
+                        count,
+                        count < wanted ? " (limited by `ulimit -n`)" : "",
+                        idle.pings(),
+                        settled.heap(),
+                        settled.direct());
+            }
+        }
+        return new BenchmarkRowResult.Measured(
+                name(),
+                List.of(
+                        samples.own(id("connected"), "idle WebSocket, just connected", "B each", MetricDirection.LOWER),
+                        samples.own(
+                                id("settled"),
+                                "idle WebSocket, " + settling.toSeconds() + " s later",
+                                "B each",
+                                MetricDirection.LOWER)),
+                List.of(note));
+    }
+
+    private String id(String figure) {
+        return "ws." + name() + '.' + figure;
+    }
+}

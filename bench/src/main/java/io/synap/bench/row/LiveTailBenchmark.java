@@ -1,0 +1,92 @@
+package io.synap.bench.row;
+
+import io.synap.bench.load.ClosedLoopGenerator;
+import io.synap.bench.load.LogLineGenerator;
+import java.io.BufferedReader;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.locks.LockSupport;
+import org.HdrHistogram.Histogram;
+
+/**
+ * The row {@code tail}: the time from sending a line to its event in a live tail. Batches are sent on a schedule, and a
+ * line is timed from the scheduled time of its batch, so a stall counts in full. Thread-safe, no state.
+ */
+final class LiveTailBenchmark {
+    private static final int BATCH_LINES = 100;
+    private static final Duration INTERVAL = Duration.ofMillis(10);
+    private static final int BATCHES = 300;
+
+    private LiveTailBenchmark() {}
+
+    static void measure(ApiBenchmarkContext run) throws IOException, InterruptedException {
+        String project = run.project("shop");
+        int batches = run.count(BATCHES);
+        try (BufferedReader events = new BufferedReader(
+                new InputStreamReader(run.api().open(project + "/logs/stream"), StandardCharsets.UTF_8))) {
+            skipTo("event: connected", events);
+            run.add(
+                    "logs.tail.first",
+                    "line to tail just after the start, p99",
+                    "ms",
+                    millis(round(run, project, events, batches), 99));
+            for (int round = -2; round < run.rounds(); round++) {
+                Histogram nanos = round(run, project, events, batches);
+                if (round >= 0) {
+                    run.add("logs.tail.p50", "line to tail at 10,000 lines/s, p50", "ms", millis(nanos, 50));
+                    run.add("logs.tail.p99", "line to tail at 10,000 lines/s, p99", "ms", millis(nanos, 99));
+                }
+            }
+        }
+    }
+
+    /** One sender keeps the lines in order, so the number of an event tells its batch. */
+    private static Histogram round(ApiBenchmarkContext run, String project, BufferedReader events, int batches)
+            throws IOException, InterruptedException {
+        Histogram nanos = new Histogram(3);
+        long start = System.nanoTime();
+        Callable<Long> sender = () -> {
+            LogLineGenerator lines = new LogLineGenerator(batches);
+            for (int batch = 0; batch < batches; batch++) {
+                long now = System.currentTimeMillis();
+                String body = lines.text(BATCH_LINES, now, now);
+                long due = start + batch * INTERVAL.toNanos();
+                for (long left = due - System.nanoTime(); left > 0; left = due - System.nanoTime()) {
+                    LockSupport.parkNanos(left);
+                }
+                run.api().post(project + "/logs", body);
+            }
+            return 0L;
+        };
+        Callable<Long> reader = () -> {
+            for (int line = 0; line < batches * BATCH_LINES; line++) {
+                skipTo("event: log-update", events);
+                int batch = line / BATCH_LINES;
+                nanos.recordValue(System.nanoTime() - start - batch * INTERVAL.toNanos());
+            }
+            return 0L;
+        };
+        var _ = ClosedLoopGenerator.runAll(List.of(sender, reader));
+        return nanos;
+    }
+
+    /** The server sends comments while it has no events, so the timeout of the socket does not end this. */
+    private static void skipTo(String wanted, BufferedReader events) throws IOException {
+        long start = System.nanoTime();
+        for (String line = events.readLine(); !wanted.equals(line); line = events.readLine()) {
+            if (line == null
+                    || System.nanoTime() - start > Duration.ofMinutes(1).toNanos()) {
+                throw new EOFException("the tail has not sent " + wanted);
+            }
+        }
+    }
+
+    private static double millis(Histogram nanos, double percentile) {
+        return nanos.getValueAtPercentile(percentile) / 1e6;
+    }
+}

@@ -1,0 +1,196 @@
+package io.synap.bench.row;
+
+import io.synap.bench.load.BenchHttpClient;
+import io.synap.bench.load.LogLineGenerator;
+import io.synap.bench.load.RespClient;
+import io.synap.bench.system.LiveHeapHistogram;
+import io.synap.bench.system.CpuTimeSample;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The row {@code lines}: sends a day of logs to one project, and then searches, queries and exports it. Confined to the
+ * measuring thread.
+ */
+final class LogVolumeBenchmark {
+    private static final int REQUEST_LINES = 4_000;
+    private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
+    private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
+
+    /** A request, and the JSON pointer of something that its answer must have. */
+    private record TimedQuery(String id, String title, String request, String pointer) {}
+
+    private static final List<TimedQuery> SEARCHES = List.of(
+            new TimedQuery("word", "search for a word", "?level=warn&q=connection", "/data/0"),
+            new TimedQuery("phrase", "search for a phrase", "?q=%22connection+refused%22", "/data/0"),
+            new TimedQuery("prefix", "search for a prefix", "?q=10.0.7.*", "/data/0"),
+            new TimedQuery("count", "count of a frequent phrase", "?q=%22of+user%22&count=true", "/data/0"),
+            new TimedQuery("absent", "search for *word* that does not occur", "?q=*nosuchword*", "/data"),
+            new TimedQuery("histogram", "histogram by level", "/histogram?by=level", "/buckets/0"),
+            new TimedQuery("values", "top values of pattern_id", "/values?field=pattern_id", "/values/0"));
+
+    private static final String ALL = "{service_name=~\".+\"}";
+    private static final String RESULT = "/data/result/0";
+
+    private static final List<TimedQuery> QUERIES = List.of(
+            new TimedQuery("filter", "LogQL, line filter", ALL + " |= `connection refused`", RESULT),
+            new TimedQuery(
+                    "count",
+                    "LogQL, count by level",
+                    "sum by (detected_level) (count_over_time(" + ALL + "[5m]))",
+                    RESULT),
+            new TimedQuery(
+                    "quantile",
+                    "LogQL, quantile of a parsed value",
+                    "quantile_over_time(0.99, " + ALL + " |= `slow query` | pattern `<_> took <took> ms<_>`"
+                            + " | unwrap took [5m]) by (service_name)",
+                    RESULT));
+
+    private final ApiBenchmarkContext run;
+    private final String project;
+    private final long endMillis = System.currentTimeMillis();
+    private long lines;
+    private long textBytes;
+
+    private LogVolumeBenchmark(ApiBenchmarkContext run) throws IOException {
+        this.run = run;
+        project = run.project("shop");
+    }
+
+    static void measure(ApiBenchmarkContext run) throws IOException, InterruptedException {
+        LogVolumeBenchmark row = new LogVolumeBenchmark(run);
+        row.ingest();
+        row.sizes();
+        row.search();
+        row.query();
+        row.export("csv", "CSV", "csv?from=0");
+        row.export("json", "JSON lines", "jsonl?from=0");
+        row.export("redacted", "CSV, redacted", "csv?redact=true&from=" + (row.endMillis - HOUR_MILLIS));
+        row.exportHeap();
+    }
+
+    /** The lines are divided among the rounds and a first one, in which Java still compiles the server's code. */
+    private void ingest() throws IOException, InterruptedException {
+        int parts = run.rounds() + 1;
+        int requests = (int) Math.max(1, run.stage().settings().keys() / parts / REQUEST_LINES);
+        long requestMillis = DAY_MILLIS / parts / requests;
+        long count = (long) requests * REQUEST_LINES;
+        for (int part = 0; part < parts; part++) {
+            List<String> bodies = IntStream.range(part * requests, (part + 1) * requests)
+                    .mapToObj(number -> {
+                        long from = endMillis - DAY_MILLIS + number * requestMillis;
+                        return new LogLineGenerator(number).text(REQUEST_LINES, from, from + requestMillis);
+                    })
+                    .toList();
+            lines += count;
+            textBytes += bodies.stream().mapToLong(String::length).sum();
+            CpuTimeSample before = run.usage();
+            run.inParallel(requests, number -> run.api().post(project + "/logs", bodies.get(number)));
+            run.await("committed lines", lines, () -> stat("/lines"));
+            double rate = run.usage().since(before).perSecond(count);
+            run.await("indexed records", lines, () -> (long) run.server().metric("synap_logs_indexed_records_total"));
+            double cpu = run.usage().since(before).serverMicrosEach(count);
+            if (part == 0) {
+                run.add("logs.ingest.first", "ingest until committed, just after the start", "lines/s", rate);
+            } else {
+                run.add("logs.ingest.throughput", "ingest until committed", "lines/s", rate);
+                run.add("logs.ingest.cpu", "ingest, mining and indexing", "µs CPU/line", cpu);
+            }
+        }
+    }
+
+    private long stat(String pointer) throws IOException {
+        return run.api().get(project + "/streaming/stats").at(pointer).asLong();
+    }
+
+    /** A snapshot has all that is kept. The log of operations is left out, because its segments have a fixed size. */
+    private void sizes() throws IOException {
+        try (RespClient client = run.server().connect()) {
+            client.text("SAVE");
+        }
+        double index = run.server().metric("synap_logs_index_bytes");
+        double disk = index + newestSnapshotBytes();
+        run.add("logs.size.text", "a line as it is sent", "bytes", (double) textBytes / lines);
+        run.add("logs.size.records", "its record in memory", "bytes", (double) stat("/records/bytes") / lines);
+        run.add("logs.size.index", "its share of the index", "bytes", index / lines);
+        run.add("logs.size.disk", "on disk: snapshot and index", "bytes", disk / lines);
+    }
+
+    private long newestSnapshotBytes() throws IOException {
+        try (Stream<Path> files = Files.list(run.dataFolder())) {
+            return files.filter(file -> file.toString().endsWith(".snapshot"))
+                    .max(Path::compareTo)
+                    .map(Path::toFile)
+                    .map(File::length)
+                    .orElseThrow(() -> new IOException("SAVE has written no snapshot"));
+        }
+    }
+
+    private void search() throws IOException, InterruptedException {
+        for (TimedQuery search : SEARCHES) {
+            String id = "logs.search." + search.id();
+            String path = project + "/search" + search.request();
+            run.timeGet(id + ".all", search.title() + ofAll(), path, search.pointer());
+            run.timeGet(
+                    id + ".hour",
+                    search.title() + ", last hour",
+                    path + "&from=" + (endMillis - HOUR_MILLIS),
+                    search.pointer());
+        }
+    }
+
+    private String ofAll() {
+        return String.format(Locale.ROOT, ", %,d lines", lines);
+    }
+
+    private void query() throws IOException, InterruptedException {
+        for (TimedQuery query : QUERIES) {
+            String path = "%s/loki/api/v1/query_range?step=300&start=%d000000&end=%d000000&query=%s"
+                    .formatted(project, endMillis - HOUR_MILLIS, endMillis, BenchHttpClient.encoded(query.request()));
+            run.timeGet("logs.logql." + query.id(), query.title() + ", last hour", path, query.pointer());
+        }
+    }
+
+    /** An export of its own, because the collections take time. The client stops reading in its middle. */
+    private void exportHeap() throws IOException, InterruptedException {
+        double before = liveBytes();
+        try (InputStream body = run.api().open(project + "/export/csv?from=0")) {
+            body.skipNBytes(textBytes / 2);
+            run.add("logs.export.heap", "live heap during an export / before it", "×", liveBytes() / before);
+        }
+    }
+
+    private long liveBytes() throws IOException, InterruptedException {
+        return LiveHeapHistogram.of(run.stage().children(), run.server().pid()).bytes();
+    }
+
+    private void export(String id, String title, String request) throws IOException {
+        for (int round = 0; round < run.rounds(); round++) {
+            CpuTimeSample before = run.usage();
+            long rows = 0;
+            long bytes = 0;
+            try (InputStream body = run.api().open(project + "/export/" + request)) {
+                byte[] buffer = new byte[1 << 16];
+                for (int read = body.read(buffer); read >= 0; read = body.read(buffer)) {
+                    bytes += read;
+                    for (int i = 0; i < read; i++) {
+                        rows += buffer[i] == '\n' ? 1 : 0;
+                    }
+                }
+            }
+            CpuTimeSample used = run.usage().since(before);
+            ApiBenchmarkContext.require(
+                    rows >= (request.endsWith("from=0") ? lines : lines / 25), request + " has " + rows + " rows");
+            run.add("logs.export." + id + ".throughput", "export as " + title, "MB/s", used.perSecond(bytes) / 1e6);
+            run.add("logs.export." + id + ".cpu", "export as " + title, "µs CPU/row", used.serverMicrosEach(rows));
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package io.synap.bench.row;
+
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.system.ProcFile;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * One run of redis-benchmark against one server. Immutable.
+ *
+ * @param cpuMicros the server's CPU time for each operation, including what it does afterwards
+ * @param generatorLoad the share of a core that redis-benchmark has used; it has a single thread
+ */
+record RedisBenchmarkRun(double perSecond, double cpuMicros, double generatorLoad) {
+    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
+    /** A tenth of a core during one look. */
+    private static final long IDLE_MICROS = 3_000;
+
+    private static final int LOOKS_MAX = 100;
+
+    /** Runs redis-benchmark and returns its operations per second. */
+    interface Load {
+        double run(long count) throws IOException, InterruptedException;
+    }
+
+    static RedisBenchmarkRun measure(BenchServer server, long count, Load load) throws IOException, InterruptedException {
+        OptionalLong served = BenchmarkSanityChecks.commandsServed(server);
+        long cpuBefore = server.cpuMicros();
+        long generatorBefore = ProcFile.endedChildrenCpuMicros();
+        long start = System.nanoTime();
+        double perSecond = load.run(count);
+        double generatorLoad =
+                (ProcFile.endedChildrenCpuMicros() - generatorBefore) * 1e3 / (System.nanoTime() - start);
+        double cpuMicros = (double) (cpuWhenIdle(server) - cpuBefore) / count;
+        BenchmarkSanityChecks.requireServed(server, served, count);
+        return new RedisBenchmarkRun(perSecond, cpuMicros, generatorLoad);
+    }
+
+    /** Work that the load has left, such as rewriting a log, must not run during the turn of the next server. */
+    private static long cpuWhenIdle(BenchServer server) throws IOException {
+        long now = server.cpuMicros();
+        for (int look = 0; look < LOOKS_MAX; look++) {
+            long before = now;
+            LockSupport.parkNanos(LOOK_NANOS);
+            now = server.cpuMicros();
+            if (now - before < IDLE_MICROS && !server.forked()) {
+                break;
+            }
+        }
+        return now;
+    }
+
+    /** Adds the samples {@code id.throughput}, {@code id.cpu} and {@code id.generator}, and prints them. */
+    void keep(BenchmarkEnvironment stage, SampleCollector samples, BenchServer server, String id) {
+        samples.add(server.name(), id + ".throughput", perSecond);
+        samples.add(server.name(), id + ".cpu", cpuMicros);
+        samples.add(server.name(), id + ".generator", 100 * generatorLoad);
+        stage.say(String.format(
+                Locale.ROOT,
+                "%-6s %s: %,.0f/s, %.3f µs CPU; generator %.0f %%",
+                server.name(),
+                id,
+                perSecond,
+                cpuMicros,
+                100 * generatorLoad));
+    }
+}

@@ -1,0 +1,90 @@
+package io.synap.bench.row;
+
+import io.synap.bench.load.OpenLoopGenerator;
+import io.synap.bench.load.RedisBenchmark;
+import io.synap.bench.load.RespClient;
+import io.synap.bench.load.TaskMeasurementWindow;
+import io.synap.bench.report.MetricDirection;
+import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.HdrHistogram.Histogram;
+
+/** How long after its reply a write can be read from a replica, under constant load. Confined to the measuring thread. */
+final class ReplicationLagBenchmark implements BenchmarkRow {
+    private static final int WRITES_PER_SECOND = 50_000;
+    private static final int CONNECTIONS = 16;
+    private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long LOOK_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
+    private static final long LAG_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
+
+    @Override
+    public String name() {
+        return "lag";
+    }
+
+    @Override
+    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        SampleCollector samples = new SampleCollector();
+        for (BenchServerProvider source : stage.turns(0, stage.sources(), BenchServerProvider::name)) {
+            try (ServersUnderTest primary = ReplicaUnderTest.start(stage, List.of(source));
+                    ReplicaUnderTest replica = new ReplicaUnderTest(stage, source)) {
+                replica.follow(primary.ours().port());
+                replica.awaitCopy();
+                // This warms up both servers.
+                var _ = round(stage, primary.ours(), replica.server());
+                for (int round = 0; round < stage.settings().rounds(); round++) {
+                    Histogram lag = round(stage, primary.ours(), replica.server());
+                    samples.add(source.name(), "replica.lag.p50", lag.getValueAtPercentile(50) / 1e6);
+                    samples.add(source.name(), "replica.lag.p99", lag.getValueAtPercentile(99) / 1e6);
+                }
+                replica.awaitSameAs(primary.ours());
+            }
+        }
+        return new BenchmarkRowResult.Measured(
+                name(),
+                samples.forEachPeer(List.of(
+                        samples.unguarded("replica.lag.p50", "lag at 50,000 writes/s, p50", "ms", MetricDirection.LOWER),
+                        samples.unguarded("replica.lag.p99", "lag at 50,000 writes/s, p99", "ms", MetricDirection.LOWER))),
+                List.of());
+    }
+
+    private static Histogram round(BenchmarkEnvironment stage, BenchServer primary, BenchServer replica) throws IOException {
+        TaskMeasurementWindow<Histogram> window = new TaskMeasurementWindow<>(
+                "reading from the replica",
+                () -> probe(primary, replica, stage.settings().steady()));
+        var _ = new OpenLoopGenerator(new OpenLoopGenerator.Plan(
+                        primary.port(), WRITES_PER_SECOND, CONNECTIONS, RedisBenchmark.KEY_SPACE, 100))
+                .run(window);
+        return window.result();
+    }
+
+    private static Histogram probe(BenchServer primary, BenchServer replica, Duration duration) throws IOException {
+        Histogram lag = new Histogram(3);
+        try (RespClient writer = primary.connect();
+                RespClient reader = replica.connect()) {
+            long end = System.nanoTime() + duration.toNanos();
+            while (System.nanoTime() - end < 0) {
+                String value = Long.toString(System.nanoTime());
+                writer.text("SET", "probe", value);
+                long written = System.nanoTime();
+                while (!reader.text("GET", "probe").equals(value)) {
+                    if (System.nanoTime() - written > LAG_NANOS_MAX) {
+                        throw new MeasurementException("a write has not reached the replica in a minute");
+                    }
+                    LockSupport.parkNanos(LOOK_NANOS);
+                }
+                // A long lag also counts for the probes that it has delayed.
+                lag.recordValueWithExpectedInterval(System.nanoTime() - written, PROBE_NANOS);
+                LockSupport.parkNanos(PROBE_NANOS);
+            }
+        }
+        return lag;
+    }
+}

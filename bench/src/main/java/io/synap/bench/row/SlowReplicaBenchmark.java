@@ -1,0 +1,84 @@
+package io.synap.bench.row;
+
+import io.synap.bench.load.ClosedLoopGenerator;
+import io.synap.bench.load.OpenLoopGenerator;
+import io.synap.bench.load.RespClient;
+import io.synap.bench.load.ThrottlingProxy;
+import io.synap.bench.load.TaskMeasurementWindow;
+import io.synap.bench.load.MeasurementWindow;
+import io.synap.bench.report.MetricDirection;
+import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/** The memory of a primary whose replica falls behind more and more. Confined to the measuring thread. */
+final class SlowReplicaBenchmark implements BenchmarkRow {
+    private static final long BYTES_PER_SECOND = 1_000_000;
+    private static final int WRITES_PER_SECOND = 15_000;
+    private static final int CONNECTIONS = 4;
+    private static final int KEYS = 10_000;
+    /** In multiples of the steady time. */
+    private static final int WARM_UP = 10;
+
+    private static final int SLOW = 15;
+
+    @Override
+    public String name() {
+        return "slow";
+    }
+
+    @Override
+    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        Duration steady = stage.settings().steady();
+        Duration slow = steady.multipliedBy(SLOW);
+        SampleCollector samples = new SampleCollector();
+        try (ServersUnderTest started = ReplicaUnderTest.start(stage, List.of(stage.ours()));
+                ReplicaUnderTest replica = new ReplicaUnderTest(stage, stage.ours());
+                RespClient client = started.ours().connect();
+                ThrottlingProxy link = new ThrottlingProxy((int) client.number("REPLCONF", "SYNAP-PORT"), BYTES_PER_SECOND)) {
+            BenchServer primary = started.ours();
+            ClosedLoopGenerator.load(primary.port(), 0, KEYS, 1);
+            OpenLoopGenerator.Plan plan = new OpenLoopGenerator.Plan(primary.port(), WRITES_PER_SECOND, CONNECTIONS, KEYS, 100);
+            var _ = new OpenLoopGenerator(plan).run(MeasurementWindow.of(steady.multipliedBy(WARM_UP)));
+            long beforeKib = primary.residentKib();
+            replica.follow(link.port());
+            replica.awaitCopy();
+            long receivedBefore = link.received();
+            TaskMeasurementWindow<Long> window = new TaskMeasurementWindow<>("watching the memory", () -> greatestKib(primary, slow));
+            var _ = new OpenLoopGenerator(plan).run(window);
+            double rate = (double) (link.received() - receivedBefore) / slow.toSeconds();
+            if (rate < BYTES_PER_SECOND / 2.0) {
+                throw new MeasurementException("the replica has read only %.0f bytes a second".formatted(rate));
+            }
+            samples.add(primary.name(), "replica.slow.growth", (window.result() - beforeKib) / 1024.0);
+            return new BenchmarkRowResult.Measured(
+                    name(),
+                    List.of(samples.ownUnguarded("replica.slow.growth", "growth of the primary", "MiB", MetricDirection.LOWER)),
+                    List.of("the replica read %.2f MB/s for %d s; then the primary had %s"
+                            .formatted(rate / 1e6, slow.toSeconds(), behind(client, replica))));
+        }
+    }
+
+    private static String behind(RespClient primary, ReplicaUnderTest replica) throws IOException {
+        String offset = "master_repl_offset";
+        return "%,d operations more"
+                .formatted(Long.parseLong(primary.info("replication").getOrDefault(offset, ""))
+                        - Long.parseLong(replica.await("does not answer", lines -> lines.containsKey(offset))
+                                .getOrDefault(offset, "")));
+    }
+
+    private static long greatestKib(BenchServer server, Duration duration) throws IOException {
+        long end = System.nanoTime() + duration.toNanos();
+        long greatest = 0;
+        while (System.nanoTime() - end < 0) {
+            greatest = Math.max(greatest, server.residentKib());
+            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
+        }
+        return greatest;
+    }
+}

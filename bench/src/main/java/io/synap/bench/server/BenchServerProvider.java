@@ -1,0 +1,34 @@
+package io.synap.bench.server;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Locale;
+
+/** Starts or finds a server to measure. */
+public interface BenchServerProvider {
+    /** The name shown in the tables. */
+    String name();
+
+    /** Whether it can be started with other settings and stopped; false for a server that is already running. */
+    default boolean startable() {
+        return true;
+    }
+
+    /** A name as a heading shows it: {@code Valkey} for {@code valkey}. */
+    static String title(String name) {
+        return name.substring(0, 1).toUpperCase(Locale.ROOT) + name.substring(1);
+    }
+
+    /** Its name and version for the machine's description; empty for Synap. */
+    default String version() throws IOException, InterruptedException {
+        return "";
+    }
+
+    /** How long it needs load until its speed is steady, because a JIT compiler needs several seconds. */
+    default Duration warmUp() {
+        return Duration.ofSeconds(4);
+    }
+
+    /** Starts the server and returns at once; {@link BenchServer#awaitReady} waits for it. */
+    BenchServer launch(LaunchOptions options) throws IOException, InterruptedException;
+}

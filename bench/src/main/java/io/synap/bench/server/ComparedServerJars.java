@@ -1,0 +1,116 @@
+package io.synap.bench.server;
+
+import io.synap.bench.system.ChildProcessRegistry;
+import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.ExecutableFinder;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The folder with the jars of a server. If it does not exist, Maven fills it from the resource {@code NAME.xml}, a POM.
+ * So the build does not depend on these jars. Thread-safe.
+ */
+final class ComparedServerJars {
+    static final String NEEDS = "Maven (mvn)";
+
+    private static final String COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies";
+    private static final Duration RESOLVE_TIMEOUT = Duration.ofMinutes(10);
+
+    private final ChildProcessRegistry children;
+    private final String name;
+    private final Path folder;
+    private final String jarPrefix;
+
+    /** @param artifact the one whose version is that of the server */
+    ComparedServerJars(ChildProcessRegistry children, String name, Path folder, String artifact) {
+        this.children = children;
+        this.name = name;
+        this.folder = folder;
+        this.jarPrefix = artifact + '-';
+    }
+
+    /** The folder in the checkout, if it exists or Maven can fill it. Another POM has another folder. */
+    static Optional<Path> find(String name) {
+        return SynapHome.find()
+                .map(home -> home.resolve("bench/target/peers/%s-%08x"
+                        .formatted(name, resource(name + ".xml").hashCode())))
+                .filter(folder -> Files.isDirectory(folder) || ExecutableFinder.installed("mvn"));
+    }
+
+    static String resource(String file) {
+        try (InputStream in = Objects.requireNonNull(ComparedServerJars.class.getResourceAsStream(file), file)) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Resolves the jars if they are missing. */
+    String version() throws IOException, InterruptedException {
+        if (!Files.exists(folder)) {
+            resolve();
+        }
+        if (!Files.isDirectory(folder)) {
+            throw new MeasurementException(name + " needs the folder of its jars, but " + folder + " is a file");
+        }
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.map(file -> file.getFileName().toString())
+                    .filter(file -> file.matches("\\Q" + jarPrefix + "\\E\\d.*\\.jar"))
+                    .map(file ->
+                            BenchServerProvider.title(name) + ' ' + file.substring(jarPrefix.length(), file.lastIndexOf('.')))
+                    .findFirst()
+                    .orElseThrow(() -> new MeasurementException(folder + " has no " + jarPrefix + "VERSION.jar"));
+        }
+    }
+
+    /** A command for the JVM that runs the benchmarks, with G1 as the collector. */
+    ProcessBuilder java(List<String> javaOptions, String... mainAndArguments) throws IOException, InterruptedException {
+        var _ = version();
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:+UseG1GC",
+                "-XX:+ExitOnOutOfMemoryError",
+                "--enable-native-access=ALL-UNNAMED",
+                "--sun-misc-unsafe-memory-access=allow",
+                "-Djava.net.preferIPv4Stack=true"));
+        command.addAll(javaOptions);
+        command.addAll(List.of("-cp", folder + "/*"));
+        command.addAll(List.of(mainAndArguments));
+        return new ProcessBuilder(command);
+    }
+
+    /** The folder appears complete or not at all, also after Ctrl-C or beside another run. */
+    private void resolve() throws IOException, InterruptedException {
+        Path work = Files.createTempDirectory(Files.createDirectories(folder.resolveSibling("")), "partial-");
+        try {
+            Path pom = Files.writeString(work.resolve("pom.xml"), resource(name + ".xml"));
+            Path jars = work.resolve("jars");
+            var _ = children.start(new ProcessBuilder(
+                            "mvn",
+                            "-B",
+                            "-q",
+                            "-f",
+                            pom.toString(),
+                            COPY,
+                            "-DincludeScope=runtime",
+                            "-DoutputDirectory=" + jars))
+                    .awaitSuccess("Maven, which resolves the jars of " + name + ",", RESOLVE_TIMEOUT);
+            if (!Files.exists(folder)) {
+                Files.move(jars, folder, StandardCopyOption.ATOMIC_MOVE);
+            }
+        } finally {
+            children.delete(work);
+        }
+    }
+}

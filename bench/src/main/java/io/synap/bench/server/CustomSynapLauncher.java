@@ -1,0 +1,29 @@
+package io.synap.bench.server;
+
+import io.synap.bench.system.ChildProcessRegistry;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Synap with further settings and environment variables. These can ask for TLS or a login, so the benchmark does not
+ * ask it over the Redis protocol whether it is ready. Thread-safe.
+ */
+public record CustomSynapLauncher(ChildProcessRegistry children, SynapLauncher plain, List<String> settings, Map<String, String> environment)
+        implements BenchServerProvider {
+    @Override
+    public String name() {
+        return plain.name();
+    }
+
+    @Override
+    public BenchServer launch(LaunchOptions options) throws IOException {
+        int port = FreePort.find();
+        int httpPort = FreePort.find();
+        ProcessBuilder builder = new ProcessBuilder(
+                plain.command(options.withSettings(settings.toArray(String[]::new)), port, httpPort));
+        builder.environment().putAll(environment);
+        builder.environment().merge("SYNAP_JAVA_OPTS", String.join(" ", options.javaOptions()), (a, b) -> a + " " + b);
+        return BenchServer.unasked(name(), port, httpPort, children.start(builder));
+    }
+}

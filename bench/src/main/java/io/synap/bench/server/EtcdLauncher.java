@@ -1,0 +1,67 @@
+package io.synap.bench.server;
+
+import io.synap.bench.system.ChildProcessRegistry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A cluster of etcd with its defaults; it syncs before it confirms. The load goes to its leader. Thread-safe. */
+public final class EtcdLauncher implements BenchServerProvider {
+    public static final String PROGRAM = "etcd";
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    private final ChildProcessRegistry children;
+    private final Path program;
+    private final int members;
+
+    public EtcdLauncher(ChildProcessRegistry children, Path program, int members) {
+        this.program = program;
+        this.children = children;
+        this.members = members;
+    }
+
+    @Override
+    public String name() {
+        return PROGRAM;
+    }
+
+    @Override
+    public String version() throws IOException, InterruptedException {
+        return children.start(new ProcessBuilder(program.toString(), "--version"))
+                .awaitSuccess("etcd --version", TIMEOUT)
+                .getFirst()
+                .replace(" Version:", "");
+    }
+
+    @Override
+    public BenchServer launch(LaunchOptions options) throws IOException, InterruptedException {
+        List<String> peers = new ArrayList<>();
+        List<String> named = new ArrayList<>();
+        for (int i = 0; i < members; i++) {
+            peers.add(url(FreePort.find()));
+            named.add("n" + i + "=" + peers.getLast());
+        }
+        List<BenchServer> servers = new ArrayList<>();
+        for (int i = 0; i < members; i++) {
+            int port = FreePort.find();
+            ProcessBuilder command = new ProcessBuilder(
+                    program.toString(),
+                    "--name=n" + i,
+                    "--data-dir=" + options.dataFolder().resolve("n" + i),
+                    "--listen-client-urls=" + url(port),
+                    "--advertise-client-urls=" + url(port),
+                    "--listen-peer-urls=" + peers.get(i),
+                    "--initial-advertise-peer-urls=" + peers.get(i),
+                    "--initial-cluster=" + String.join(",", named));
+            servers.add(BenchServer.greeting(name(), port, children.start(command), ReadinessHandshake.HTTP));
+        }
+        return LeaderFinder.among(servers, each -> MetricsScraper.value(each.port(), "etcd_server_is_leader") == 1);
+    }
+
+    private static String url(int port) {
+        return "http://127.0.0.1:" + port;
+    }
+}

@@ -1,0 +1,107 @@
+package io.synap.bench.server;
+
+import io.synap.bench.system.ChildProcess;
+import io.synap.bench.system.ChildProcessRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * Members of Hazelcast with its defaults: maps are in memory only, and have one synchronous backup. The members know
+ * each other's ports, so they search for no others. Thread-safe.
+ */
+final class HazelcastLauncher implements BenchServerProvider {
+    static final String NAME = "hazelcast";
+
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+    /** Hazelcast's manual asks for the access to these packages. */
+    private static final List<String> JAVA_OPTIONS = List.of(
+            "-Xmx2g",
+            "--add-modules=java.se",
+            "--add-exports=java.base/jdk.internal.ref=ALL-UNNAMED",
+            "--add-opens=java.base/java.lang=ALL-UNNAMED",
+            "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
+            "--add-opens=java.management/sun.management=ALL-UNNAMED",
+            "--add-opens=jdk.management/com.sun.management.internal=ALL-UNNAMED");
+
+    private final ChildProcessRegistry children;
+    private final ComparedServerJars jars;
+    private final int members;
+
+    HazelcastLauncher(ChildProcessRegistry children, Path folder, int members) {
+        this.children = children;
+        this.jars = new ComparedServerJars(children, NAME, folder, NAME);
+        this.members = members;
+    }
+
+    @Override
+    public String name() {
+        return NAME;
+    }
+
+    @Override
+    public String version() throws IOException, InterruptedException {
+        return jars.version();
+    }
+
+    /** Each member compiles the same code, and they share the cores. */
+    @Override
+    public Duration warmUp() {
+        return Duration.ofSeconds(members == 1 ? 12 : 45);
+    }
+
+    /** Returns when the members have started, because they accept connections before they can serve them. */
+    @Override
+    public BenchServer launch(LaunchOptions options) throws IOException, InterruptedException {
+        List<Integer> ports = new ArrayList<>();
+        while (ports.size() < members) {
+            ports.add(FreePort.find());
+        }
+        List<BenchServer> servers = new ArrayList<>();
+        try {
+            for (int port : ports) {
+                servers.add(BenchServer.greeting(NAME, port, start(options, port, ports), ReadinessHandshake.NONE));
+            }
+            for (BenchServer server : servers) {
+                StartupTimeProbe.awaitOutput(server, " is STARTED", START_TIMEOUT);
+            }
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            servers.forEach(BenchServer::close);
+            throw e;
+        }
+        servers.stream().skip(1).forEach(servers.getFirst()::closedWith);
+        return servers.getFirst();
+    }
+
+    private ChildProcess start(LaunchOptions options, int port, List<Integer> ports)
+            throws IOException, InterruptedException {
+        Path file = Files.writeString(options.dataFolder().resolve(port + ".yaml"), settings(port, ports));
+        List<String> javaOptions = new ArrayList<>(JAVA_OPTIONS);
+        javaOptions.add("-Dhazelcast.config=" + file);
+        javaOptions.addAll(options.javaOptions());
+        return children.start(jars.java(javaOptions, "com.hazelcast.core.server.HazelcastMemberStarter"));
+    }
+
+    private static String settings(int port, List<Integer> ports) {
+        String addresses =
+                ports.stream().map(each -> "'127.0.0.1:" + each + "'").collect(Collectors.joining(", "));
+        return """
+            hazelcast:
+              properties:
+                hazelcast.phone.home.enabled: false
+                hazelcast.socket.bind.any: false
+                hazelcast.local.localAddress: 127.0.0.1
+                hazelcast.initial.min.cluster.size: %d
+              network:
+                port: {port: %d, auto-increment: false}
+                join:
+                  auto-detection: {enabled: false}
+                  multicast: {enabled: false}
+                  tcp-ip: {enabled: %b, member-list: [%s]}
+            """.formatted(ports.size(), port, ports.size() > 1, addresses);
+    }
+}

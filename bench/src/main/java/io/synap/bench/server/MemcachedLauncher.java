@@ -1,0 +1,48 @@
+package io.synap.bench.server;
+
+import io.synap.bench.system.ChildProcessRegistry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/** memcached with its defaults, but with enough memory to evict nothing. It has no persistence. Thread-safe. */
+final class MemcachedLauncher implements BenchServerProvider {
+    static final String NAME = "memcached";
+
+    private static final Duration VERSION_TIMEOUT = Duration.ofSeconds(10);
+
+    private final ChildProcessRegistry children;
+    private final String program;
+
+    MemcachedLauncher(ChildProcessRegistry children, Path program) {
+        this.children = children;
+        this.program = program.toString();
+    }
+
+    @Override
+    public String name() {
+        return NAME;
+    }
+
+    @Override
+    public String version() throws IOException, InterruptedException {
+        return String.join(
+                " ",
+                children.start(new ProcessBuilder(program, "--version"))
+                        .awaitSuccess("memcached --version", VERSION_TIMEOUT));
+    }
+
+    @Override
+    public BenchServer launch(LaunchOptions options) throws IOException {
+        int port = FreePort.find();
+        // It runs as root only if it is told a user; other users cannot change theirs.
+        ProcessBuilder command = new ProcessBuilder(
+                program,
+                "--listen=127.0.0.1",
+                "--port=" + port,
+                "--udp-port=0",
+                "--memory-limit=4096",
+                "--user=nobody");
+        return BenchServer.greeting(NAME, port, children.start(command), ReadinessHandshake.MEMCACHED);
+    }
+}

@@ -1,0 +1,146 @@
+package io.synap.bench.server;
+
+import io.synap.bench.system.ChildProcessRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * RabbitMQ with its defaults. Everything that it would share with another node on this machine is separate: ports,
+ * folders, cookie, and Erlang's name server epmd, which Erlang would otherwise start automatically and leave running.
+ * Durability depends on the queues and messages, so the row's persistence does not affect the server. Thread-safe.
+ */
+public final class RabbitMqLauncher implements BenchServerProvider {
+    static final String PROGRAM = "rabbitmq-server";
+    private static final String NAME_SERVER = "epmd";
+
+    private static final Pattern VERSION = Pattern.compile("rabbitmq_server-(\\d+\\.\\d+\\.\\d+)");
+    private static final Duration NAME_SERVER_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(2);
+
+    /** The ports of one node: AMQP, Erlang distribution, and its name server. */
+    record Ports(int amqp, int distribution, int names) {}
+
+    private final ChildProcessRegistry children;
+    private final Path program;
+    private final int members;
+
+    /** @param members how many nodes form a cluster; the load goes to the first one */
+    public RabbitMqLauncher(ChildProcessRegistry children, Path program, int members) {
+        this.program = program;
+        this.children = children;
+        this.members = members;
+    }
+
+    @Override
+    public String name() {
+        return "rabbitmq";
+    }
+
+    @Override
+    public String version() throws IOException {
+        return parseVersion(script());
+    }
+
+    static String parseVersion(Path script) {
+        Matcher version = VERSION.matcher(script.toString());
+        return version.find() ? "RabbitMQ " + version.group(1) : "RabbitMQ of unknown version";
+    }
+
+    @Override
+    public BenchServer launch(LaunchOptions options) throws IOException, InterruptedException {
+        int names = FreePort.find();
+        List<Ports> nodes = new ArrayList<>();
+        for (int i = 0; i < members; i++) {
+            nodes.add(new Ports(FreePort.find(), FreePort.find(), names));
+        }
+        BenchServer nameServer = startNameServer(names);
+        List<BenchServer> servers = new ArrayList<>();
+        for (Ports ports : nodes) {
+            Path folder = Files.createDirectories(options.dataFolder().resolve("node" + ports.amqp()));
+            servers.add(start(ports, nodes, options.dataFolder(), folder));
+        }
+        BenchServer first = servers.getFirst().closedWith(nameServer);
+        for (BenchServer other : servers.subList(1, members)) {
+            other.awaitReady(JOIN_TIMEOUT);
+            first.closedWith(other);
+        }
+        return first;
+    }
+
+    /** @param home has the cookie that the nodes share */
+    private BenchServer start(Ports ports, List<Ports> nodes, Path home, Path folder) throws IOException {
+        Files.writeString(folder.resolve("rabbitmq.conf"), configuration(ports, nodes));
+        Files.writeString(folder.resolve("enabled_plugins"), "[].\n");
+        Files.writeString(folder.resolve("rabbitmq-env.conf"), "");
+        // Without this argument, an Erlang console would use the standard input.
+        ProcessBuilder builder = new ProcessBuilder(script().toString(), "-noinput");
+        builder.environment().putAll(environment(ports, home, folder));
+        return BenchServer.greeting(name(), ports.amqp(), children.start(builder), ReadinessHandshake.AMQP);
+    }
+
+    /**
+     * Runs the name server in the foreground, as a child process. It must be ready before the node registers its name.
+     */
+    private BenchServer startNameServer(int port) throws IOException, InterruptedException {
+        ProcessBuilder builder =
+                new ProcessBuilder(NAME_SERVER, "-address", "127.0.0.1", "-port", Integer.toString(port));
+        BenchServer names = BenchServer.greeting(NAME_SERVER, port, children.start(builder), ReadinessHandshake.NONE);
+        names.awaitReady(NAME_SERVER_TIMEOUT);
+        return names;
+    }
+
+    static String configuration(Ports ports, List<Ports> nodes) {
+        StringBuilder text = new StringBuilder("listeners.tcp.1 = 127.0.0.1:" + ports.amqp() + "\n");
+        if (nodes.size() > 1) {
+            text.append("cluster_formation.peer_discovery_backend = classic_config\n");
+            for (int i = 0; i < nodes.size(); i++) {
+                text.append(
+                        "cluster_formation.classic_config.nodes.%d = %s\n".formatted(i + 1, nodeName(nodes.get(i))));
+            }
+        }
+        return text.toString();
+    }
+
+    private static String nodeName(Ports ports) {
+        return "bench-" + ports.amqp() + "@localhost";
+    }
+
+    static Map<String, String> environment(Ports ports, Path home, Path folder) {
+        Map<String, String> environment = new HashMap<>();
+        environment.put("HOME", home.toString());
+        environment.put("ERL_EPMD_PORT", Integer.toString(ports.names()));
+        environment.put("ERL_EPMD_ADDRESS", "127.0.0.1");
+        environment.put("RABBITMQ_NODENAME", nodeName(ports));
+        environment.put("RABBITMQ_NODE_PORT", Integer.toString(ports.amqp()));
+        environment.put("RABBITMQ_NODE_IP_ADDRESS", "127.0.0.1");
+        environment.put("RABBITMQ_DIST_PORT", Integer.toString(ports.distribution()));
+        environment.put("RABBITMQ_MNESIA_BASE", folder.resolve("mnesia").toString());
+        environment.put("RABBITMQ_LOG_BASE", folder.resolve("log").toString());
+        environment.put("RABBITMQ_PID_FILE", folder.resolve("pid").toString());
+        environment.put("RABBITMQ_CONFIG_FILE", folder.resolve("rabbitmq").toString());
+        environment.put(
+                "RABBITMQ_CONF_ENV_FILE", folder.resolve("rabbitmq-env.conf").toString());
+        environment.put(
+                "RABBITMQ_ENABLED_PLUGINS_FILE",
+                folder.resolve("enabled_plugins").toString());
+        // Then the script becomes the server instead of waiting for it, so the server is the direct child process.
+        environment.put("RABBITMQ_ALLOW_INPUT", "true");
+        return environment;
+    }
+
+    /**
+     * The program on the PATH may be a wrapper of the Linux distribution that changes the user; the real script is in
+     * the same folder.
+     */
+    private Path script() throws IOException {
+        return program.toRealPath().resolveSibling(PROGRAM).toRealPath();
+    }
+}

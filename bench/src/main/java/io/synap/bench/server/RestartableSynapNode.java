@@ -1,0 +1,152 @@
+package io.synap.bench.server;
+
+import io.synap.bench.load.RespClient;
+import io.synap.bench.system.ChildProcess;
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A Synap server that keeps its ports and its folder when it is killed and started again. Any thread may ask for its
+ * ports; otherwise it is confined to the measuring thread.
+ */
+public final class RestartableSynapNode implements AutoCloseable {
+    private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
+
+    private final SynapLauncher source;
+    private final LaunchOptions options;
+    private final String member;
+    private final int port;
+    private final int httpPort;
+    private @Nullable ChildProcess process;
+    private @Nullable BenchServer server;
+
+    RestartableSynapNode(SynapLauncher source, LaunchOptions options, String member, int port, int httpPort) {
+        this.source = source;
+        this.options = options;
+        this.member = member;
+        this.port = port;
+        this.httpPort = httpPort;
+    }
+
+    /** Starts all at once, because a member is ready only with the others, and waits for them. */
+    public static void start(List<RestartableSynapNode> nodes) throws IOException, InterruptedException {
+        for (RestartableSynapNode node : nodes) {
+            var _ = node.launch();
+        }
+        for (RestartableSynapNode node : nodes) {
+            node.server().awaitReady(READY_TIMEOUT);
+        }
+    }
+
+    /** Waits until one of the started nodes leads. */
+    public static RestartableSynapNode leader(List<RestartableSynapNode> nodes) throws IOException {
+        return LeaderFinder.await(nodes, node -> {
+            try {
+                return node.leads();
+            } catch (IOException closed) {
+                // A leader that was replaced closes its ports while it loads its data again.
+                node.requireAlive();
+                return false;
+            }
+        });
+    }
+
+    BenchServer launch() throws IOException {
+        process = source.start(options, port, httpPort);
+        server = BenchServer.started(SynapLauncher.NAME, port, httpPort, process);
+        return server;
+    }
+
+    /** The process that was started last. */
+    public BenchServer server() {
+        return Objects.requireNonNull(server, "not started");
+    }
+
+    public String name() {
+        return member.substring(0, member.indexOf('@'));
+    }
+
+    /** Its entry in {@code cluster.nodes}. */
+    public String member() {
+        return member;
+    }
+
+    public int port() {
+        return port;
+    }
+
+    public int httpPort() {
+        return httpPort;
+    }
+
+    public Path folder() {
+        return options.dataFolder();
+    }
+
+    /** A single server always leads. */
+    public boolean leads() throws IOException {
+        return leads(server());
+    }
+
+    static boolean leads(BenchServer server) throws IOException {
+        try (RespClient client = server.connect()) {
+            return "master".equals(client.info("replication").get("role"));
+        }
+    }
+
+    /** The memory for stored data. */
+    public long dataBytes() throws IOException {
+        try (RespClient client = server().connect()) {
+            return Long.parseLong(Objects.requireNonNull(client.info("memory").get("used_memory")));
+        }
+    }
+
+    /** Sockets count too. */
+    public long openFiles() throws IOException {
+        return entries("fd");
+    }
+
+    public long threads() throws IOException {
+        return entries("task");
+    }
+
+    private long entries(String procFolder) throws IOException {
+        try (Stream<Path> entries = Files.list(Path.of("/proc", Long.toString(server().pid()), procFolder))) {
+            return entries.count();
+        }
+    }
+
+    public void requireAlive() {
+        if (server().ended()) {
+            throw new MeasurementException(name() + " has ended by itself:\n" + server().lastOutput());
+        }
+    }
+
+    /** Those of the last lines of its log that have this level, such as {@code ERROR}. */
+    public List<String> logged(String level) {
+        List<String> lines = process == null ? List.of() : process.lines();
+        return lines.stream()
+                .filter(line -> line.contains("\"level\":\"" + level + "\""))
+                .toList();
+    }
+
+    /** Sends SIGKILL, and waits for the end. */
+    public void kill() {
+        if (process != null) {
+            process.kill();
+        }
+    }
+
+    /** Kills it, because an orderly stop of a member takes seconds and its data is not needed. */
+    @Override
+    public void close() {
+        kill();
+    }
+}

@@ -1,0 +1,43 @@
+package io.synap.bench.server;
+
+import io.synap.bench.system.ChildProcessRegistry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Starts a Raft cluster of Synap servers. The load goes to their leader. Thread-safe. */
+public final class SynapClusterLauncher implements BenchServerProvider {
+    private final ChildProcessRegistry children;
+    private final Path home;
+    private final List<String> settings;
+    private final int members;
+
+    public SynapClusterLauncher(ChildProcessRegistry children, Path home, List<String> settings, int members) {
+        this.children = children;
+        this.home = home;
+        this.settings = List.copyOf(settings);
+        this.members = members;
+    }
+
+    @Override
+    public String name() {
+        return SynapLauncher.NAME;
+    }
+
+    @Override
+    public BenchServer launch(LaunchOptions options) throws IOException, InterruptedException {
+        List<BenchServer> servers = new ArrayList<>();
+        for (RestartableSynapNode node : new SynapLauncher(children, home, settings).nodes(options, "n", members)) {
+            servers.add(node.launch());
+        }
+        return LeaderFinder.among(servers, RestartableSynapNode::leads);
+    }
+
+    /** Each member compiles the same code, and they share the cores. */
+    @Override
+    public Duration warmUp() {
+        return Duration.ofMinutes(2);
+    }
+}

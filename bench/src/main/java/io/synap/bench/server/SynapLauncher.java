@@ -1,0 +1,103 @@
+package io.synap.bench.server;
+
+import io.synap.bench.system.ChildProcess;
+import io.synap.bench.system.ChildProcessRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+
+/** A Synap server, started with the launcher as a user would do. Thread-safe. */
+public final class SynapLauncher implements BenchServerProvider {
+    public static final String NAME = "synap";
+
+    private final ChildProcessRegistry children;
+    private final Path home;
+    private final List<String> settings;
+
+    /**
+     * @param settings used for every start, as {@code path=value}
+     */
+    public SynapLauncher(ChildProcessRegistry children, Path home, List<String> settings) {
+        this.children = children;
+        this.home = home;
+        this.settings = List.copyOf(settings);
+    }
+
+    @Override
+    public String name() {
+        return NAME;
+    }
+
+    @Override
+    public BenchServer launch(LaunchOptions options) throws IOException {
+        int port = FreePort.find();
+        int httpPort = FreePort.find();
+        return BenchServer.started(NAME, port, httpPort, start(options, port, httpPort));
+    }
+
+    /** A single server or the members of a cluster, not yet started. Each has a folder of its name in the given one. */
+    public List<RestartableSynapNode> nodes(LaunchOptions options, String prefix, int count) throws IOException {
+        Iterator<Integer> ports = FreePort.find(3 * count).iterator();
+        List<String> members = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            members.add(prefix + i + "@127.0.0.1:" + ports.next());
+        }
+        List<RestartableSynapNode> nodes = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            List<String> own = new ArrayList<>(settings);
+            if (count > 1) {
+                own.addAll(List.of(
+                        "cluster.enabled=true",
+                        "cluster.node=" + prefix + i,
+                        "cluster.nodes=[" + String.join(",", members) + "]",
+                        "replication.port=0"));
+            }
+            LaunchOptions inFolder =
+                    options.in(Files.createDirectories(options.dataFolder().resolve(prefix + i)));
+            nodes.add(new RestartableSynapNode(
+                    new SynapLauncher(children, home, own), inFolder, members.get(i), ports.next(), ports.next()));
+        }
+        return nodes;
+    }
+
+    ChildProcess start(LaunchOptions options, int port, int httpPort) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(command(options, port, httpPort));
+        if (!options.javaOptions().isEmpty()) {
+            builder.environment()
+                    .merge("SYNAP_JAVA_OPTS", String.join(" ", options.javaOptions()), (a, b) -> a + " " + b);
+        }
+        return children.start(builder);
+    }
+
+    List<String> command(LaunchOptions options, int port, int httpPort) {
+        List<String> command = new ArrayList<>(List.of(
+                home.resolve("synap").toString(),
+                "server",
+                "--data",
+                options.dataFolder().toString(),
+                "--http-port",
+                Integer.toString(httpPort),
+                "--resp-port",
+                Integer.toString(port)));
+                Path config = home.resolve("config.yml");
+        if (Files.exists(config) && !SynapHome.find().equals(Optional.of(home))) {
+            // Another build would refuse the settings that only this checkout's file has.
+            command.addAll(List.of("--config", config.toString()));
+        }
+for (String setting : options.persistence().settings()) {
+            command.addAll(List.of("--set", setting));
+        }
+        for (String setting : options.settings()) {
+            command.addAll(List.of("--set", setting));
+        }
+        // These come from the command line, so they override the others.
+        for (String setting : settings) {
+            command.addAll(List.of("--set", setting));
+        }
+        return command;
+    }
+}

@@ -1,0 +1,45 @@
+package io.synap.bench.soak;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+
+/** A load whose writes a consumer must receive, and report to the ledger. Confined to its runner's thread. */
+record DeliveryCheckedLoad(AckedWriteVerifier ledger, AckedWriteVerifier.Write write) implements SoakLoad {
+    /** Longer than a restart, and than all leases and retries of a message. */
+    static final Duration PATIENCE = Duration.ofSeconds(90);
+
+    /** How far the consumer must be past a write, so that its retries have had time also after an outage. */
+    private static final int LATER_WRITES = 500;
+
+    private static final Duration PAUSE = Duration.ofMillis(100);
+
+    @Override
+    public void step() throws IOException, InterruptedException {
+        ledger.missingBefore(System.nanoTime() - PATIENCE.toNanos(), LATER_WRITES);
+        ledger.write(write);
+    }
+
+    @Override
+    public void finish() throws IOException, InterruptedException {
+        finish(() -> {});
+    }
+
+    /** Waits for the last writes. One more shows that the consumer has passed them. */
+    void finish(Runnable meanwhile) throws IOException, InterruptedException {
+        ledger.write(write);
+        await(() -> {
+            meanwhile.run();
+            return ledger.open().stream().noneMatch(ledger::expects);
+        });
+        ledger.end();
+    }
+
+    /** Returns when the condition holds, or the timeout expires. */
+    static void await(BooleanSupplier condition) throws InterruptedException {
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        while (!condition.getAsBoolean() && System.nanoTime() - deadline < 0) {
+            Thread.sleep(PAUSE);
+        }
+    }
+}

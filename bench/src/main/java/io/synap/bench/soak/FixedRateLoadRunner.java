@@ -1,0 +1,63 @@
+package io.synap.bench.soak;
+
+import io.synap.bench.load.FixedRateSchedule;
+import io.synap.bench.soak.SoakFindings.Kind;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The steps of one load on a fixed schedule. A step that is late begins at once, and its time counts from the schedule.
+ * Confined to the thread that runs it.
+ *
+ * @param timed whether the times of its steps are recorded
+ */
+record FixedRateLoadRunner(String family, double stepsPerSecond, boolean timed, SoakLoad load) {
+    /** Without this limit, all steps that a kill has delayed would hit the server while it starts. */
+    private static final long BEHIND_NANOS_MAX = Duration.ofSeconds(2).toNanos();
+
+    /** Runs until the latch opens, and then checks the remaining writes. */
+    void run(SoakContext run, CountDownLatch end) {
+        FixedRateSchedule schedule = new FixedRateSchedule(System.nanoTime(), stepsPerSecond);
+        try {
+            while (!end.await(schedule.nextNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+                if (System.nanoTime() - schedule.nextNanos() > BEHIND_NANOS_MAX) {
+                    run.findings().add(Kind.SKIPPED);
+                } else {
+                    step(run, schedule.nextNanos());
+                }
+                recordTime(run, schedule.nextNanos());
+                schedule.issue();
+            }
+            load.finish();
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+        } catch (IOException | RuntimeException failed) {
+            run.findings().fault(Kind.ERROR, family + ": the last check failed: " + failed);
+        }
+    }
+
+    private void step(SoakContext run, long dueNanos) throws InterruptedException {
+        try {
+            load.step();
+            run.findings().add(Kind.STEP);
+        } catch (IOException | RuntimeException failed) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            } else if (run.outages().disturbed(dueNanos, System.nanoTime())) {
+                run.findings().add(Kind.INTERRUPTED);
+            } else {
+                run.findings().fault(Kind.ERROR, family + ": a step failed without a kill: " + failed);
+            }
+        }
+    }
+
+    /** A skipped step counts with its delay. Otherwise a long stall would look like a short one. */
+    private void recordTime(SoakContext run, long dueNanos) {
+        if (timed) {
+            long now = System.nanoTime();
+            run.latencies().record(family, dueNanos, now, run.outages().disturbed(dueNanos, now));
+        }
+    }
+}

@@ -1,0 +1,206 @@
+package io.synap.bench.soak;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.synap.bench.load.BenchHttpClient;
+import io.synap.bench.soak.SoakFindings.Kind;
+import io.synap.client.SynapClient;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+
+/**
+ * The extra load of an overnight run: jobs, a schedule, and a service whose logs and requests have incidents. It has
+ * the webhook that receives the alerts. Confined to the measuring thread.
+ */
+final class JobsAndAlertsLoad implements AutoCloseable {
+    /** With these, the history of jobs is full and windows are closed within the warm-up. */
+    static final List<String> SETTINGS =
+            List.of("jobs.history_max=100", "monitor.windows.grace_minutes=2", "logs.webhook_hosts=[127.0.0.1]");
+
+    /** The default jobs run about eight times as often, and the daily one twice in the hour. */
+    private static final Map<String, String> CHORES =
+            Map.of("PROCESS_RAW_METRICS", "*/2 * * * *", "HEALTH_CHECK", "*/8 * * * *", "CLEANUP_LOGS", "*/30 * * * *");
+
+    /** The ordinary load has 120 errors in a minute, and 2.5 % of its requests fail. It is never silent. */
+    private static final Map<String, String> RULES = Map.of(
+            "errors", "'type':'rate','level':'error','threshold':250,'window_ms':60000",
+            "failing", "'type':'requests','metric':'error_rate','threshold':0.1,'window_ms':60000",
+            "silence", "'type':'absence','window_ms':180000");
+
+    private static final int JOBS_PER_SECOND = 4;
+    private static final int BATCHES_PER_SECOND = 2;
+    private static final int LINES = 20;
+    private static final int BURST_LINES = 500;
+    private static final int BURST_REQUESTS = 3_000;
+    private static final String PROJECT = "shop";
+    private static final String ALERTS = "/projects/" + PROJECT + "/alerts";
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final InstantSource CLOCK = InstantSource.system();
+
+    private final SoakContext run;
+    private final SynapClient client;
+    private final BenchHttpClient api;
+    private final HttpServer webhook;
+    private final Map<String, IncidentInjectionLoad> incidents = new ConcurrentHashMap<>();
+
+    /** Confined to the thread of the webhook. */
+    private final Set<String> notifications = new HashSet<>();
+
+    JobsAndAlertsLoad(SoakContext run, SynapClient client) throws IOException {
+        this.run = run;
+        this.client = client;
+        api = new BenchHttpClient(run.node(0).httpPort());
+        webhook = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::receive);
+        webhook.start();
+    }
+
+    /** Creates the types of jobs, the schedule and the rules. */
+    List<FixedRateLoadRunner> lanes(MessagingLoads consumers, HttpClient http) throws IOException {
+        SoakLoad jobs = jobs(consumers);
+        SoakLoad ticks = ticks(consumers);
+        for (Map.Entry<String, String> chore : CHORES.entrySet()) {
+            var _ = call(
+                    "jobs.update_schedule",
+                    Arguments.none().text("id", chore.getKey()).text("cron", chore.getValue()));
+        }
+        client.logs().blocking().createProject(PROJECT);
+        int port = webhook.getAddress().getPort();
+        post(ALERTS + "/channels", "{'id':'ops','type':'webhook','url':'http://127.0.0.1:" + port + "/'}");
+        for (Map.Entry<String, String> rule : RULES.entrySet()) {
+            // A cooldown would hide an alert that fires twice.
+            post(
+                    ALERTS + "/rules",
+                    "{'id':'%s',%s,'interval_ms':2000,'cooldown_ms':0,'channels':['ops']}"
+                            .formatted(rule.getKey(), rule.getValue()));
+        }
+        ApiMonitoringLoad requests = requests(http);
+        return List.of(
+                new FixedRateLoadRunner("jobs", JOBS_PER_SECOND, true, jobs),
+                new FixedRateLoadRunner("schedule", 1, false, ticks),
+                lane("errors", () -> log(LINES, 1), () -> log(BURST_LINES, BURST_LINES)),
+                lane("failing", requests, () -> requests.send(BURST_REQUESTS, BURST_REQUESTS)));
+    }
+
+    private SoakLoad jobs(MessagingLoads consumers) throws IOException {
+        AckedWriteVerifier ledger = run.ledger("jobs");
+        consumers.work(
+                type("work"),
+                delivery -> MessagingLoads.handle(
+                        ledger,
+                        JSON.readTree(delivery.payload()).path("payload").asText(),
+                        delivery.deliveryCount()));
+        return new DeliveryCheckedLoad(ledger, (_, value) -> {
+            var _ = call("jobs.run", Arguments.none().text("type", "work").json("payload", '"' + value + '"'));
+        });
+    }
+
+    private SoakLoad ticks(MessagingLoads consumers) throws IOException {
+        String queue = type("tick");
+        JsonNode schedule = post(
+                "/jobs/schedules",
+                "{'id':'" + ScheduleTickVerifier.SCHEDULE + "','type':'tick','cron':'* * * * * *','missed':'all','missed_max':1000}");
+        ScheduleTickVerifier ticks = new ScheduleTickVerifier(Instant.ofEpochMilli(schedule.path("next_ms").asLong()), CLOCK, run.findings());
+        consumers.work(
+                queue,
+                delivery -> ticks.received(
+                        JSON.readTree(delivery.payload()).path("id").asText(), delivery.messageId()));
+        return ticks;
+    }
+
+    /** Returns its queue. */
+    private String type(String name) throws IOException {
+        return post("/jobs", "{'type':'" + name + "','handler':'worker','attempts_max':20,'backoff_ms':100}")
+                .path("queue")
+                .asText();
+    }
+
+    private ApiMonitoringLoad requests(HttpClient http) {
+        AtomicLong turn = new AtomicLong();
+        return new ApiMonitoringLoad(
+                records -> {
+                    URI uri = URI.create("http://127.0.0.1:"
+                            + run.node(turn.getAndIncrement()).httpPort() + "/api/v1/projects/" + PROJECT
+                            + "/requests");
+                    StorageLoads.send(
+                            http,
+                            HttpRequest.newBuilder(uri)
+                                    .timeout(SoakContext.DEADLINE)
+                                    .POST(HttpRequest.BodyPublishers.ofString(records)),
+                            false);
+                },
+                (from, to) -> call(
+                                "monitor.get_aggregate",
+                                Arguments.none()
+                                        .text("project", PROJECT)
+                                        .text("startDate", Long.toString(from))
+                                        .text("endDate", Long.toString(to)))
+                        .get("total")
+                        .get("trafficCount")
+                        .integer(),
+                CLOCK,
+                run.findings());
+    }
+
+    private void log(int count, int errors) {
+        long order = CLOCK.millis();
+        List<String> lines = IntStream.range(0, count)
+                .mapToObj(i -> i < errors
+                        ? "ERROR payment " + (order + i) + " has timed out"
+                        : "INFO order " + (order + i) + " is paid")
+                .toList();
+        client.logs().blocking().send(PROJECT, "till", lines);
+    }
+
+    private FixedRateLoadRunner lane(String rule, SoakLoad ordinary, SoakLoad burst) {
+        IncidentInjectionLoad load = new IncidentInjectionLoad(rule, ordinary, burst, run.plan().length(), CLOCK, run.findings());
+        incidents.put(rule, load);
+        return new FixedRateLoadRunner(rule, BATCHES_PER_SECOND, false, load);
+    }
+
+    /** After a kill a notification can come again, with the same id. */
+    private void receive(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            JsonNode notification = JSON.readTree(exchange.getRequestBody());
+            if (notifications.add(notification.path("id").asText())) {
+                IncidentInjectionLoad watched = incidents.get(notification.at("/data/rule").asText());
+                if (watched == null) {
+                    run.findings().fault(Kind.ERROR, "an alert has come without an incident: " + notification);
+                } else {
+                    watched.notified(notification.path("type").asText().equals("alert.firing"));
+                }
+            }
+            exchange.sendResponseHeaders(204, -1);
+        }
+    }
+
+    /** @param json with single quotes */
+    private JsonNode post(String path, String json) throws IOException {
+        return api.post("/api/v1" + path, json.replace('\'', '"'));
+    }
+
+    private Value call(String command, Arguments arguments) {
+        return client.command(command, arguments).toCompletableFuture().join();
+    }
+
+    @Override
+    public void close() {
+        webhook.stop(0);
+    }
+}

@@ -1,0 +1,71 @@
+package io.synap.bench.soak;
+
+import io.synap.bench.load.RespClient;
+import io.synap.client.SynapClient;
+import io.synap.client.error.RejectedException;
+import io.synap.client.live.Live;
+import io.synap.client.queue.BlockingQueues;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.room.BlockingSharedGroup;
+import io.synap.client.room.From;
+import io.synap.client.room.SharedGroupSettings;
+import java.io.IOException;
+import java.time.Duration;
+
+/**
+ * Each step connects, subscribes, creates a queue, a room and a group, and removes those of the step before. No name
+ * is used twice, so whatever the server keeps of a name or a connection adds up. Confined to its runner's thread.
+ */
+final class ResourceChurnLoad implements SoakLoad {
+    private final SoakContext run;
+    private final String prefix;
+    private long turn;
+    private long removed;
+
+    ResourceChurnLoad(SoakContext run, String prefix) {
+        this.run = run;
+        this.prefix = prefix;
+    }
+
+    @Override
+    public void step() throws IOException {
+        try (SynapClient client = run.connect(turn)) {
+            BlockingQueues<String> queues = client.queues().blocking();
+            BlockingRooms<String> rooms = client.rooms().blocking();
+            for (; removed < turn; removed++) {
+                String old = prefix + ":" + removed;
+                remove(() -> queues.delete(old));
+                remove(() -> rooms.delete(old));
+            }
+            String name = prefix + ":" + turn++;
+            String key = name + ":key";
+            queues.create(name);
+            rooms.getOrCreate(name);
+            BlockingSharedGroup<String> group = client.rooms().group(name, name).blocking();
+            group.create(From.first(), SharedGroupSettings.unchanged());
+            // These end with the connection, and so do the leases below.
+            var _ = Live.forEach(client.rooms().follow(name, From.next()), _ -> {});
+            var _ = Live.forEach(client.pubsub().subscribe(name, name + ".>"), _ -> {});
+            var _ = Live.forEach(client.kv().watch(key), _ -> {});
+            queues.publish(name, name);
+            rooms.publish(name, name);
+            var _ = queues.receive(name);
+            var _ = group.receive(name, 1, Duration.ZERO);
+            try (RespClient resp = new RespClient(run.node(turn).port())) {
+                resp.text("WATCH", key);
+                resp.text("SET", key, name, "PX", "100");
+            }
+        }
+    }
+
+    private static void remove(Runnable deletion) {
+        try {
+            deletion.run();
+        } catch (RejectedException refused) {
+            // A kill can interrupt the creation, or the answer to an earlier removal.
+            if (!refused.code().endsWith("_NOT_FOUND")) {
+                throw refused;
+            }
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package io.synap.bench.soak;
+
+import io.synap.bench.system.ChildProcessRegistry;
+import io.synap.client.SynapClient;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+
+/** All clients of a run. Confined to the measuring thread; each runner has a thread of its own. */
+final class SoakClients implements AutoCloseable {
+    /**
+     * A runner waits for each answer, which takes milliseconds if the server syncs. So a higher rate has more sets of
+     * runners, each with its own connections and data.
+     */
+    private static final int SET_STEPS_PER_SECOND_MAX = 400;
+
+    /**
+     * A step on stored data is up to three requests in turn, and in a cluster each waits for a majority. One runner
+     * would be busy all the time, and its own backlog would count as the latency of the servers.
+     */
+    private static final int CLUSTER_STORE_LANES = 4;
+
+    private static final Duration FINISH_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
+
+    private final SoakContext run;
+    private final List<FixedRateLoadRunner> lanes = new ArrayList<>();
+    private final List<Thread> threads = new ArrayList<>();
+    private final List<SynapClient> connections = new ArrayList<>();
+    private final List<StorageLoads.Resp> respConnections = new ArrayList<>();
+    private final CountDownLatch end = new CountDownLatch(1);
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final SlowSubscriberLoad slow;
+    private @Nullable JobsAndAlertsLoad night;
+
+    SoakClients(SoakContext run) {
+        this.run = run;
+        slow = new SlowSubscriberLoad(run);
+    }
+
+    /** Creates queues, rooms and projects, and starts the load. */
+    void start(ChildProcessRegistry children) throws IOException {
+        int sets = Math.ceilDiv(run.plan().stepsPerSecond(), SET_STEPS_PER_SECOND_MAX);
+        for (int set = 0; set < sets; set++) {
+            addSet(set, run.plan().stepsPerSecond() / 100.0 / sets);
+        }
+        if (run.plan().night()) {
+            SynapClient writer = connect(2);
+            night = new JobsAndAlertsLoad(run, writer);
+            lanes.addAll(night.lanes(new MessagingLoads(run, writer, connect(0)), http));
+        }
+        lanes.add(new FixedRateLoadRunner("slow subscribers", SlowSubscriberLoad.STEPS_PER_SECOND, false, slow));
+        SoakLoad killed = new KilledClient(run, children, "queue-0", "group-0");
+        lanes.add(new FixedRateLoadRunner("killed client", KilledClient.STEPS_PER_SECOND, false, killed));
+        for (FixedRateLoadRunner loadRunner : lanes) {
+            threads.add(Thread.ofVirtual().name(loadRunner.family()).start(() -> loadRunner.run(run, end)));
+        }
+    }
+
+    /** @param percent one percent of the steps that this set takes in a second */
+    private void addSet(int set, double percent) {
+        SynapClient writer = connect(set);
+        MessagingLoads consumers = new MessagingLoads(run, writer, connect(set + 1));
+        int parts = run.nodes().size() > 1 ? CLUSTER_STORE_LANES : 1;
+        for (int part = 0; part < parts; part++) {
+            addStores(set * parts + part, percent / parts, writer);
+        }
+        lanes.add(new FixedRateLoadRunner("queue", 12 * percent, true, consumers.queue("queue-" + set)));
+        lanes.add(new FixedRateLoadRunner("group", 8 * percent, true, consumers.group("group-" + set)));
+        lanes.add(new FixedRateLoadRunner("follow", 8 * percent, true, consumers.follow("follow-" + set)));
+        lanes.add(new FixedRateLoadRunner("pubsub", 10 * percent, true, consumers.channel("channel-" + set)));
+        lanes.add(new FixedRateLoadRunner("logs", percent, false, StorageLoads.logs(run, "logs-" + set, writer)));
+        lanes.add(new FixedRateLoadRunner("churn", percent, false, new ResourceChurnLoad(run, "churn-" + set)));
+    }
+
+    private void addStores(int number, double percent, SynapClient writer) {
+        StorageLoads.Resp resp = new StorageLoads.Resp(run, number + 2);
+        respConnections.add(resp);
+        lanes.add(new FixedRateLoadRunner("keys", 20 * percent, true, StorageLoads.keys(run, "keys-" + number, writer)));
+        lanes.add(new FixedRateLoadRunner("collections", 20 * percent, true, StorageLoads.collections(run, "collections-" + number, resp)));
+        lanes.add(new FixedRateLoadRunner("http", 10 * percent, true, StorageLoads.http(run, "http-" + number, http)));
+        lanes.add(new FixedRateLoadRunner("room", 10 * percent, true, StorageLoads.room(run, "room-" + number, writer)));
+    }
+
+    private SynapClient connect(int turn) {
+        connections.add(run.connect(turn));
+        return connections.getLast();
+    }
+
+    /** Ends the load, and waits until each runner has looked for its last writes. */
+    void finish() throws InterruptedException {
+        end.countDown();
+        long deadline = System.nanoTime() + FINISH_TIMEOUT.toNanos();
+        for (Thread thread : threads) {
+            if (!thread.join(Duration.ofNanos(deadline - System.nanoTime()))) {
+                run.findings().fault(SoakFindings.Kind.ERROR, thread.getName() + ": the last step has not ended");
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        end.countDown();
+        threads.forEach(Thread::interrupt);
+        try {
+            for (Thread thread : threads) {
+                var _ = thread.join(STOP_TIMEOUT);
+            }
+        } catch (InterruptedException again) {
+            Thread.currentThread().interrupt();
+        }
+        connections.forEach(SynapClient::close);
+        if (night != null) {
+            night.close();
+        }
+        http.shutdownNow();
+        slow.close();
+        for (StorageLoads.Resp resp : respConnections) {
+            resp.close();
+        }
+    }
+}

@@ -1,0 +1,116 @@
+package io.synap.bench.soak;
+
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.RestartableSynapNode;
+import io.synap.bench.system.ChildProcessRegistry;
+import io.synap.bench.system.LiveHeapHistogram;
+import java.io.File;
+import java.io.IOException;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.HdrHistogram.Histogram;
+
+/** Takes the samples of all nodes and of the latency. Confined to the measuring thread. */
+final class SoakMetricsSampler {
+    private static final double MIB = 1 << 20;
+    private static final List<LeakGauge> SHOWN =
+            List.of(LeakGauge.RESIDENT, LeakGauge.HEAP, LeakGauge.FILES, LeakGauge.THREADS, LeakGauge.DISK, LeakGauge.P99);
+    private static final int CLASSES_NAMED = 5;
+
+    private final SoakContext run;
+    private final ChildProcessRegistry children;
+    private final GaugeDriftTracker watch;
+    private final Map<String, LiveHeapHistogram> firstHeaps = new HashMap<>();
+    private final Map<String, LiveHeapHistogram> lastHeaps = new HashMap<>();
+
+    SoakMetricsSampler(SoakContext run, ChildProcessRegistry children, GaugeDriftTracker watch) {
+        this.run = run;
+        this.children = children;
+        this.watch = watch;
+    }
+
+    /** Returns the highest value of some gauges, for the line of progress. */
+    String sample(long elapsedNanos) throws InterruptedException {
+        double minutes = elapsedNanos / 60e9;
+        Map<LeakGauge, Double> highest = new EnumMap<>(LeakGauge.class);
+        // The collection that a sample forces would count as latency.
+        Histogram latency = run.latencies().pause();
+        for (RestartableSynapNode node : run.nodes()) {
+            try {
+                GaugeDriftTracker.Sample sample = sample(node, minutes);
+                watch.add(sample);
+                sample.values().forEach((gauge, value) -> highest.merge(gauge, value, Math::max));
+            } catch (IOException failed) {
+                node.requireAlive();
+                if (!run.outages().disturbed(System.nanoTime(), System.nanoTime())) {
+                    run.findings().fault(SoakFindings.Kind.ERROR, node.name() + " has not answered a sample: " + failed);
+                }
+            }
+        }
+        boolean warm = elapsedNanos >= run.plan().warmUp().toNanos();
+        run.latencies().resume(warm);
+        if (latency.getTotalCount() > 0) {
+            Map<LeakGauge, Double> values = Map.of(
+                    LeakGauge.P50, latency.getValueAtPercentile(50) / 1e3,
+                    LeakGauge.P99, latency.getValueAtPercentile(99) / 1e3);
+            // A server that starts is slow. That is no drift if it happens all the time.
+            boolean steady =
+                    run.plan().killEvery().isPresent() || run.findings().count(SoakFindings.Kind.SERVER_KILL) == 0;
+            watch.add(new GaugeDriftTracker.Sample(
+                    minutes, "clients", Optional.of("the clients").filter(_ -> warm && steady), values));
+            highest.putAll(values);
+        }
+        return SHOWN.stream()
+                .filter(highest::containsKey)
+                .map(gauge -> gauge.show(Objects.requireNonNull(highest.get(gauge))))
+                .collect(Collectors.joining(", "));
+    }
+
+    private GaugeDriftTracker.Sample sample(RestartableSynapNode node, double minutes) throws IOException, InterruptedException {
+        node.requireAlive();
+        BenchServer server = node.server();
+        long pid = server.pid();
+        long now = System.nanoTime();
+        boolean settled = now - server.startedNanos() >= run.plan().warmUp().toNanos()
+                && !run.outages().disturbed(now, now);
+        String role = run.nodes().size() == 1 ? "" : node.leads() ? " as leader" : " as follower";
+        Optional<String> stretch =
+                Optional.of(node.name() + role + " (process " + pid + ")").filter(_ -> settled);
+        Map<LeakGauge, Double> values = new EnumMap<>(LeakGauge.class);
+        values.put(LeakGauge.RESIDENT, server.residentKib() * 1024 / MIB);
+        values.put(LeakGauge.DIRECT, server.metric("synap_process_memory_bytes{type=\"direct\"}") / MIB);
+        // The sessions of the churn add up for ten minutes. A leak of them would show on the heap.
+        values.put(LeakGauge.DATA, (node.dataBytes() - server.metric("synap_session_bytes")) / MIB);
+        values.put(LeakGauge.FILES, (double) node.openFiles());
+        values.put(LeakGauge.THREADS, (double) node.threads());
+        values.put(LeakGauge.DISK, bytes(node.folder().toFile()) / MIB);
+        LiveHeapHistogram heap = LiveHeapHistogram.of(children, pid);
+        values.put(LeakGauge.HEAP, heap.bytes() / MIB);
+        stretch.ifPresent(name -> {
+            firstHeaps.putIfAbsent(name, heap);
+            lastHeaps.put(name, heap);
+        });
+        return new GaugeDriftTracker.Sample(minutes, node.name(), stretch, values);
+    }
+
+    /** A file that the server removes meanwhile counts as empty. */
+    private static long bytes(File file) {
+        File[] inside = file.listFiles();
+        return inside == null
+                ? file.length()
+                : Stream.of(inside).mapToLong(SoakMetricsSampler::bytes).sum();
+    }
+
+    /** The classes whose objects have grown most in this stretch. */
+    List<String> grownClasses(String stretch) {
+        LiveHeapHistogram first = firstHeaps.get(stretch);
+        LiveHeapHistogram last = lastHeaps.get(stretch);
+        return first == null || last == null ? List.of() : last.grownSince(first, CLASSES_NAMED);
+    }
+}

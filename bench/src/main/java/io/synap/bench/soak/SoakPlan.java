@@ -1,0 +1,59 @@
+package io.synap.bench.soak;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What a soak run does, and when. Immutable.
+ *
+ * @param stepsPerSecond of all families together; a step is a write and the check of an earlier one
+ * @param killEvery zero for no kills; empty for kills in the last quarter only
+ * @param syncsWrites whether a kill may lose nothing; otherwise it may lose the writes of the last second
+ * @param night whether the load also has jobs, a schedule, records of requests and incidents
+ */
+public record SoakPlan(
+        Duration length,
+        Duration warmUp,
+        int nodes,
+        int stepsPerSecond,
+        Optional<Duration> killEvery,
+        boolean syncsWrites,
+        boolean night,
+        long seed) {
+    private static final int SAMPLES = 60;
+    private static final long SAMPLE_MILLIS_MIN = 3_000;
+    private static final long SAMPLE_MILLIS_MAX = 60_000;
+    private static final int LATE_KILLS = 4;
+    private static final long LATE_KILL_MILLIS_MIN = 20_000;
+
+    /** In words, with the seed. */
+    public String describe() {
+        return "%d s on %s, %d steps a second, kills: %d, seed %d"
+                .formatted(
+                        length.toSeconds(),
+                        nodes == 1 ? "a single server" : nodes + " nodes",
+                        stepsPerSecond,
+                        kills().size(),
+                        seed);
+    }
+
+    Duration sampleEvery() {
+        return Duration.ofMillis(Math.clamp(length.toMillis() / SAMPLES, SAMPLE_MILLIS_MIN, SAMPLE_MILLIS_MAX));
+    }
+
+    /** The times of the kills, from the start of the load. A kill hides a leak, so by default they come last. */
+    List<Duration> kills() {
+        Duration quarter = length.dividedBy(4);
+        Duration every =
+                killEvery.orElse(Duration.ofMillis(Math.max(quarter.toMillis() / LATE_KILLS, LATE_KILL_MILLIS_MIN)));
+        List<Duration> times = new ArrayList<>();
+        Duration at = killEvery.orElse(length.minus(quarter));
+        while (!every.isZero() && at.compareTo(length) < 0) {
+            times.add(at);
+            at = at.plus(every);
+        }
+        return times;
+    }
+}

@@ -1,0 +1,152 @@
+package io.synap.bench.soak;
+
+import io.synap.bench.report.MetricDirection;
+import io.synap.bench.report.BenchmarkMetric;
+import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.SampleSeries;
+import io.synap.bench.report.PerformanceTarget;
+import io.synap.bench.soak.SoakFindings.Kind;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The result of a run that has ended, as rows of a report. Confined to the measuring thread.
+ *
+ * @param grownClasses names the classes that have grown on the heap in a stretch
+ */
+record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, List<String>> grownClasses) {
+    /** A client skips steps at twice this delay. So its latency stops growing, and would pass as flat. */
+    private static final double P99_MILLIS_MAX = 1_000;
+
+    List<BenchmarkRowResult> rows() {
+        List<BenchmarkRowResult> rows = new ArrayList<>(List.of(load(), drift()));
+        List<String> faults = run.findings().faults();
+        if (!faults.isEmpty()) {
+            rows.add(new BenchmarkRowResult.Failed("soak", String.join("; ", faults)));
+        }
+        return rows;
+    }
+
+    private BenchmarkRowResult load() {
+        List<BenchmarkMetric> figures = new ArrayList<>(List.of(
+                count(Kind.STEP, "steps", "steps", MetricDirection.HIGHER),
+                count(Kind.SKIPPED, "skipped, more than 2 s late", "steps", MetricDirection.LOWER),
+                count(Kind.INTERRUPTED, "failed around a kill", "steps", MetricDirection.LOWER),
+                count(Kind.ERROR, "errors", "errors", MetricDirection.LOWER),
+                count(Kind.VERIFIED, "acknowledged and found again", "writes", MetricDirection.HIGHER),
+                count(Kind.EXCUSED, "lost at a kill, as allowed", "writes", MetricDirection.LOWER),
+                count(Kind.LOST, "acknowledged and lost", "writes", MetricDirection.LOWER),
+                count(Kind.SERVER_KILL, "servers killed", "kills", MetricDirection.HIGHER),
+                count(Kind.CLIENT_KILL, "clients killed", "kills", MetricDirection.HIGHER)));
+        if (run.plan().night()) {
+            figures.add(count(Kind.TICK, "ticks that have run", "ticks", MetricDirection.HIGHER));
+            figures.add(count(Kind.REQUEST, "requests that add up", "records", MetricDirection.HIGHER));
+            figures.add(count(Kind.INCIDENT, "incidents with one alert", "incidents", MetricDirection.HIGHER));
+        }
+        run.latencies().byFamily().entrySet().stream()
+                .sorted(Map.Entry.comparingByKey())
+                .forEach(family ->
+                        figures.add(latency(family.getKey(), family.getValue().getValueAtPercentile(99) / 1e3)));
+        if (run.findings().count(Kind.SERVER_KILL) > 0) {
+            double millis = run.latencies().longestDisturbedMicros() / 1e3;
+            figures.add(figure("kill.wait", "longest step around a kill", "ms", millis));
+        }
+        SoakPlan plan = run.plan();
+        String promise = plan.syncsWrites()
+                ? "a kill may lose only messages of channels"
+                : "a kill may lose the writes of its last second, and messages of channels";
+        return new BenchmarkRowResult.Measured("load", figures, List.of(plan.describe() + "; " + promise));
+    }
+
+    private BenchmarkMetric latency(String family, double p99Millis) {
+        if (p99Millis > P99_MILLIS_MAX && run.latencies().canBeJudged()) {
+            String text = ": the servers do not keep up with the rate; p99 is " + Math.round(p99Millis) + " ms";
+            run.findings().fault(Kind.LATE, family + text);
+        }
+        return figure(family + ".p99", "step of " + family + ", p99", "ms", p99Millis);
+    }
+
+    private BenchmarkRowResult drift() {
+        List<BenchmarkMetric> figures = new ArrayList<>();
+        Set<String> stretches = new LinkedHashSet<>();
+        List<String> unjudged = new ArrayList<>();
+        for (LeakGauge gauge : LeakGauge.values()) {
+            List<GaugeDriftTracker.Judged> judged = watch.judge(gauge);
+            judged.forEach(each -> stretches.add(each.stretch()));
+            judged.stream()
+                    .filter(each -> each.drift().grows(run.plan().nodes() > 1))
+                    .forEach(this::fault);
+            judged.stream()
+                    .map(GaugeDriftTracker.Judged::drift)
+                    .max(Comparator.comparingDouble(GaugeDrift::growth))
+                    .ifPresentOrElse(
+                            worst -> {
+                                figures.add(figure(gauge.id(), gauge.title(), gauge.unit(), worst.last()));
+                                figures.add(figure(
+                                        gauge.id() + ".growth",
+                                        gauge.title() + ", growth",
+                                        gauge.unit(),
+                                        worst.growth()));
+                            },
+                            () -> unjudged.add(gauge.title()));
+        }
+        List<String> notes = new ArrayList<>();
+        if (!stretches.isEmpty()) {
+            notes.add("judged: " + String.join(", ", stretches) + "; the figures are of the one that has grown most");
+        }
+        if (!unjudged.isEmpty()) {
+            notes.add("not judged, because no process has " + GaugeDrift.SAMPLES_MIN + " samples after its warm-up: "
+                    + String.join("; ", unjudged));
+        }
+        return new BenchmarkRowResult.Measured(
+                "drift",
+                figures,
+                notes,
+                Stream.of(LeakGauge.values())
+                        .map(watch::curve)
+                        .filter(curve -> !curve.lines().isEmpty())
+                        .toList());
+    }
+
+    private void fault(GaugeDriftTracker.Judged judged) {
+        GaugeDrift drift = judged.drift();
+        String text = String.format(
+                Locale.ROOT,
+                "%s of %s keeps growing: %.1f, %.1f, %.1f %s",
+                drift.gauge().title(),
+                judged.stretch(),
+                drift.first(),
+                drift.middle(),
+                drift.last(),
+                drift.gauge().unit());
+        String classes = drift.gauge() == LeakGauge.HEAP ? " " + grownClasses.apply(judged.stretch()) : "";
+        run.findings().fault(Kind.DRIFT, text + classes);
+    }
+
+    private BenchmarkMetric count(Kind kind, String title, String unit, MetricDirection better) {
+        PerformanceTarget target = kind == Kind.LOST || kind == Kind.ERROR ? new PerformanceTarget.Own(0) : PerformanceTarget.none();
+        String id = "soak." + kind.name().toLowerCase(Locale.ROOT).replace('_', '-');
+        return new BenchmarkMetric(
+                id,
+                title,
+                unit,
+                better,
+                target,
+                false,
+                SampleSeries.of((double) run.findings().count(kind)),
+                "",
+                SampleSeries.NONE);
+    }
+
+    private static BenchmarkMetric figure(String id, String title, String unit, double value) {
+        return new BenchmarkMetric(
+                "soak." + id, title, unit, MetricDirection.LOWER, PerformanceTarget.none(), false, SampleSeries.of(value), "", SampleSeries.NONE);
+    }
+}

@@ -1,0 +1,99 @@
+package io.synap.bench.suite;
+
+import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.row.BenchmarkRow;
+import io.synap.bench.row.BenchmarkEnvironment;
+import io.synap.bench.server.ComparedServerSelection;
+import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.system.ChildProcessRegistry;
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Measures the rows of a suite one after another. If a row fails, the others are still measured. If a peer fails, its
+ * row is measured again without it. Confined to the measuring thread.
+ */
+public final class SuiteRunner {
+    /** @param versions of the peers, for the description of the machine */
+    public record Outcome(List<BenchmarkRowResult> rows, String versions) {}
+
+    private final ChildProcessRegistry children;
+    private final SuiteServers.Ours ours;
+    private final SuiteRunOptions request;
+    private final PrintWriter progress;
+
+    public SuiteRunner(ChildProcessRegistry children, SuiteServers.Ours ours, SuiteRunOptions request, PrintWriter progress) {
+        this.children = children;
+        this.ours = ours;
+        this.request = request;
+        this.progress = progress;
+    }
+
+    /** @param rows names from {@link SuiteRegistry.Entry#rows} */
+    public Outcome run(SuiteRegistry.Entry suite, List<String> rows, ComparedServerSelection peers) throws InterruptedException {
+        SuiteServers suiteServers = new SuiteServers(children, ours, peers);
+        var _ = suite.planner().apply(suiteServers);
+        suiteServers.notes().forEach(this::say);
+        List<String> versions = new ArrayList<>();
+        for (BenchServerProvider peer : suiteServers.used().values()) {
+            versions.add(version(peer));
+        }
+        List<BenchmarkRowResult> results = new ArrayList<>();
+        for (String row : rows) {
+            say(suite.name() + ": " + row);
+            measure(suite, row, peers, results);
+        }
+        return new Outcome(results, versions.isEmpty() ? "no peers" : String.join(", ", versions));
+    }
+
+    private String version(BenchServerProvider peer) throws InterruptedException {
+        try {
+            return peer.version();
+        } catch (IOException | MeasurementException e) {
+            say(peer.name() + " does not tell its version: " + e.getMessage());
+            return peer.name() + " of unknown version";
+        }
+    }
+
+    /** Adds the result of the row, and one failure for each peer that has failed in it. */
+    private void measure(SuiteRegistry.Entry suite, String name, ComparedServerSelection peers, List<BenchmarkRowResult> results)
+            throws InterruptedException {
+        SuiteServers suiteServers = new SuiteServers(children, ours, peers);
+        SuiteRegistry.Plan plan = suite.planner().apply(suiteServers);
+        BenchmarkEnvironment stage = new BenchmarkEnvironment(children, plan.ours(), plan.theirs(), suite.settings(request), progress);
+        BenchmarkRow row = plan.rows().get(name);
+        BenchmarkRowResult result = row == null ? new BenchmarkRowResult.Skipped(name, "it needs a peer") : measure(row, stage);
+        Optional<String> peer = stage.turn().filter(suiteServers.used()::containsKey);
+        if (result instanceof BenchmarkRowResult.Failed failed && peer.isPresent()) {
+            say("  " + peer.get() + " has failed, so the row is measured without it: " + failed.reason());
+            measure(suite, name, peers.without(peer.get()), results);
+            results.add(new BenchmarkRowResult.Failed(name + " with " + peer.get(), failed.reason()));
+        } else {
+            results.add(result);
+        }
+    }
+
+    private static BenchmarkRowResult measure(BenchmarkRow row, BenchmarkEnvironment stage) throws InterruptedException {
+        Optional<String> obstacle = row.obstacle(stage);
+        if (obstacle.isPresent()) {
+            return new BenchmarkRowResult.Skipped(row.name(), obstacle.get());
+        }
+        try {
+            return stage.measure(row);
+        } catch (MeasurementException e) {
+            return new BenchmarkRowResult.Failed(row.name(), String.valueOf(e.getMessage()));
+        } catch (IOException | RuntimeException e) {
+            // The client libraries of peers throw unchecked exceptions.
+            return new BenchmarkRowResult.Failed(row.name(), e.toString());
+        }
+    }
+
+    private void say(String line) {
+        progress.println(line);
+        progress.flush();
+    }
+}

@@ -1,0 +1,128 @@
+package io.synap.bench.system;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All processes and temporary folders of the benchmark. They are stopped and deleted when it succeeds, fails, or is
+ * interrupted with Ctrl-C. A process that is started after closing is stopped at once. Thread-safe.
+ */
+public final class ChildProcessRegistry implements AutoCloseable {
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+
+    private final Path workFolder;
+    private final Set<ChildProcess> processes = new LinkedHashSet<>();
+    private final List<Path> folders = new ArrayList<>();
+    private final CpuPinning pinning;
+    private boolean closed;
+
+    public ChildProcessRegistry(Path workFolder) {
+        this(workFolder, CpuPinning.NONE);
+    }
+
+    public ChildProcessRegistry(Path workFolder, CpuPinning pinning) {
+        this.workFolder = workFolder;
+        this.pinning = pinning;
+    }
+
+    /**
+     * Ctrl-C and SIGTERM run the shutdown hook while the main thread is still measuring; both may close this object.
+     */
+    public ChildProcessRegistry closedAtExit() {
+        Runtime.getRuntime().addShutdownHook(new Thread(this::close, "stop-children"));
+        return this;
+    }
+
+    /** Starts a process on the CPUs of the servers; its standard output and error are read as one stream. */
+    public ChildProcess start(ProcessBuilder builder) throws IOException {
+        return startGenerator(builder.command(pinning.server(builder.command())));
+    }
+
+    /** As {@link #start}, on the CPUs of this process. */
+    public ChildProcess startGenerator(ProcessBuilder builder) throws IOException {
+        ChildProcess child;
+        synchronized (this) {
+            if (closed) {
+                throw new MeasurementException("the benchmark is ending");
+            }
+            child = new ChildProcess(builder.redirectErrorStream(true));
+            processes.add(child);
+        }
+        child.onExit(() -> forget(child));
+        return child;
+    }
+
+    public synchronized Path temporaryFolder(String prefix) throws IOException {
+        if (closed) {
+            throw new MeasurementException("the benchmark is ending");
+        }
+        Path folder = Files.createTempDirectory(Files.createDirectories(workFolder), prefix);
+        folders.add(folder);
+        return folder;
+    }
+
+    /** Deletes the folder now, because the data of five million keys should not stay until the last row. */
+    public void delete(Path folder) {
+        deleteTree(folder);
+        synchronized (this) {
+            folders.remove(folder);
+        }
+    }
+
+    private synchronized void forget(ChildProcess child) {
+        processes.remove(child);
+    }
+
+    @Override
+    public void close() {
+        List<ChildProcess> running;
+        List<Path> left;
+        synchronized (this) {
+            closed = true;
+            running = List.copyOf(processes).reversed();
+            left = List.copyOf(folders);
+            folders.clear();
+        }
+        running.forEach(child -> child.stop(STOP_TIMEOUT));
+        left.forEach(ChildProcessRegistry::deleteTree);
+    }
+
+    private static void deleteTree(Path root) {
+        if (!Files.exists(root)) {
+            return;
+        }
+        try {
+            Files.walkFileTree(root, new SimpleFileVisitor<>() {
+                @Override
+                public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
+                    Files.deleteIfExists(file);
+                    return FileVisitResult.CONTINUE;
+                }
+
+                @Override
+                public FileVisitResult visitFileFailed(Path file, IOException gone) {
+                    return FileVisitResult.CONTINUE;
+                }
+
+                @Override
+                public FileVisitResult postVisitDirectory(Path folder, @Nullable IOException e) throws IOException {
+                    Files.deleteIfExists(folder);
+                    return FileVisitResult.CONTINUE;
+                }
+            });
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot delete " + root, e);
+        }
+    }
+}

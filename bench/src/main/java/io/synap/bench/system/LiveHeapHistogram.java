@@ -1,0 +1,61 @@
+package io.synap.bench.system;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The objects on the heap of a JVM after a full garbage collection, from {@code jcmd GC.class_histogram}. Immutable. */
+public record LiveHeapHistogram(Map<String, Long> bytesByClass) {
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Pattern LINE = Pattern.compile("\\s*\\d+:\\s+\\d+\\s+(\\d+)\\s+(\\S+).*");
+
+    /** The collector leaves some dead space in place, as objects of these classes. */
+    private static final String FILLER = "jdk.internal.vm.Filler";
+
+    /** Stops the JVM for a collection and a walk through its heap. */
+    public static LiveHeapHistogram of(ChildProcessRegistry children, long pid) throws IOException, InterruptedException {
+        ProcessBuilder jcmd = new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
+                "-J-XX:TieredStopAtLevel=1",
+                "-J-XX:+UseSerialGC",
+                Long.toString(pid),
+                "GC.class_histogram");
+        return parse(ExecutableFinder.output(children, jcmd, TIMEOUT));
+    }
+
+    static LiveHeapHistogram parse(List<String> lines) {
+        Map<String, Long> bytes = new HashMap<>();
+        for (String line : lines) {
+            Matcher match = LINE.matcher(line);
+            if (match.matches() && !match.group(2).contains(FILLER)) {
+                bytes.merge(match.group(2), Long.parseLong(match.group(1)), Long::sum);
+            }
+        }
+        if (bytes.isEmpty()) {
+            throw new MeasurementException("jcmd has listed no classes: " + String.join(" ", lines));
+        }
+        return new LiveHeapHistogram(Map.copyOf(bytes));
+    }
+
+    public long bytes() {
+        return bytesByClass.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** The classes that have grown most, each with its growth. */
+    public List<String> grownSince(LiveHeapHistogram earlier, int count) {
+        return bytesByClass.entrySet().stream()
+                .map(each -> Map.entry(
+                        each.getKey(), each.getValue() - earlier.bytesByClass.getOrDefault(each.getKey(), 0L)))
+                .filter(each -> each.getValue() > 0)
+                .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+                .limit(count)
+                .map(each -> each.getKey() + " +" + Math.ceilDiv(each.getValue(), 1024) + " KiB")
+                .toList();
+    }
+}

@@ -1,9 +1,0 @@
-package io.synap.bench.system;
-
-import java.io.IOException;
-
-/** The CPU time that the measured server has used so far, in microseconds. */
-@FunctionalInterface
-public interface ServerCpu {
-    long micros() throws IOException;
-}

@@ -1,0 +1,159 @@
+package io.synap.bench.websocket;
+
+import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.ServerCpuClock;
+import io.synap.bench.system.CpuTimeSample;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import org.HdrHistogram.Histogram;
+
+/**
+ * Many WebSockets that follow one room, and events that are appended to it on a fixed schedule. Each event contains its
+ * number and its scheduled time, so every delivery is checked and timed. Confined to the measuring thread.
+ */
+public final class RoomFanoutLoad implements AutoCloseable {
+    private static final Duration CONNECTED_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(15);
+    private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
+
+    private static final byte[] MARK = JsonByteScanner.ascii("@event ");
+    private static final byte[] CONNECTED = JsonByteScanner.ascii("\"type\":\"connected\"");
+    private static final int NUMBER_DIGITS = 10;
+    private static final int NANOS_DIGITS = 19;
+    /** Fills the payload up to 100 bytes. */
+    private static final String PADDING = "0123456789abcdefghijklmnopqrstuvwxyz0123456789abcdefghijklmnop";
+
+    /** Appends an event with this text; returns when it is confirmed. */
+    @FunctionalInterface
+    public interface Appender {
+        void append(String data) throws IOException;
+    }
+
+    /**
+     * The results.
+     *
+     * @param latencyNanos the time from the scheduled append to the arrival, for each delivery
+     * @param lost the number of missing deliveries
+     * @param serverMicros CPU time of the server per delivery, including appends
+     * @param generatorMicros CPU time of this process per delivery
+     */
+    public record Outcome(
+            Histogram latencyNanos, long deliveries, long lost, double serverMicros, double generatorMicros) {}
+
+    private final WebSocketEventLoop loop;
+    private final List<Watcher> watchers = new ArrayList<>();
+    private long appended;
+
+    // Shared with the loop's thread.
+    private final AtomicLong connected = new AtomicLong();
+    private final AtomicLong received = new AtomicLong();
+    private volatile Histogram latencies = new Histogram(LATENCY_NANOS_MAX, 3);
+
+    public RoomFanoutLoad(int port) throws IOException {
+        loop = new WebSocketEventLoop(port);
+    }
+
+    /** Checks that one WebSocket receives all events once and in order. Confined to the loop's thread. */
+    private final class Watcher implements BenchWebSocket.Listener {
+        private long next;
+        /** The last position of the mark, which is usually the same in the next frame. */
+        private int mark;
+
+        @Override
+        public void message(BenchWebSocket link, byte[] bytes, int from, int length) {
+            long now = System.nanoTime();
+            int to = from + length;
+            if (from + mark + MARK.length > to || !JsonByteScanner.isAt(MARK, bytes, from + mark)) {
+                int found = JsonByteScanner.find(MARK, bytes, from, to);
+                if (found < 0) {
+                    other(bytes, from, length);
+                    return;
+                }
+                mark = found - from;
+            }
+            int at = from + mark + MARK.length;
+            long number = JsonByteScanner.number(bytes, at, at + NUMBER_DIGITS);
+            if (number < next) {
+                throw new MeasurementException("event " + number + " was received twice or out of order");
+            }
+            next = number + 1;
+            int nanosAt = at + NUMBER_DIGITS + 1;
+            long due = JsonByteScanner.number(bytes, nanosAt, Math.min(nanosAt + NANOS_DIGITS, to));
+            latencies.recordValue(Math.clamp(now - due, 0, LATENCY_NANOS_MAX));
+            received.setRelease(received.getPlain() + 1);
+        }
+
+        private void other(byte[] bytes, int from, int length) {
+            if (JsonByteScanner.find(CONNECTED, bytes, from, from + length) < 0) {
+                throw new MeasurementException("not an event: " + JsonByteScanner.shown(bytes, from, length));
+            }
+            connected.setRelease(connected.getPlain() + 1);
+        }
+    }
+
+    /** Opens this many WebSockets; returns when the server has confirmed all of them. */
+    public void connect(int count, String path) throws IOException, InterruptedException {
+        for (int i = 0; i < count; i++) {
+            Watcher watcher = new Watcher();
+            watchers.add(watcher);
+            loop.open(path, "", watcher);
+        }
+        if (!loop.await(() -> connected.getAcquire() == watchers.size(), CONNECTED_TIMEOUT)) {
+            throw new MeasurementException(
+                    "%d of %d subscribers were connected".formatted(connected.getAcquire(), watchers.size()));
+        }
+    }
+
+    /** Appends events for this long, then waits for the remaining deliveries. */
+    public Outcome measure(int eventsPerSecond, Duration duration, Appender appender, ServerCpuClock cpu)
+            throws IOException, InterruptedException {
+        Histogram latency = new Histogram(LATENCY_NANOS_MAX, 3);
+        latencies = latency;
+        long receivedBefore = received.getAcquire();
+        long count = duration.toMillis() * eventsPerSecond / TimeUnit.SECONDS.toMillis(1);
+        CpuTimeSample before = CpuTimeSample.now(cpu);
+        append(count, eventsPerSecond, appender);
+        long due = count * watchers.size();
+        var _ = loop.await(() -> received.getAcquire() - receivedBefore >= due, DRAIN_TIMEOUT);
+        CpuTimeSample usage = CpuTimeSample.now(cpu).since(before);
+        long deliveries = received.getAcquire() - receivedBefore;
+        if (deliveries == 0) {
+            throw new MeasurementException("no event arrived");
+        }
+        return new Outcome(
+                latency,
+                deliveries,
+                due - deliveries,
+                usage.serverMicrosEach(deliveries),
+                usage.generatorMicrosEach(deliveries));
+    }
+
+    private void append(long count, int eventsPerSecond, Appender appender) throws IOException, InterruptedException {
+        long period = TimeUnit.SECONDS.toNanos(1) / eventsPerSecond;
+        long start = System.nanoTime();
+        for (long i = 0; i < count; i++) {
+            long due = start + i * period;
+            for (long left = due - System.nanoTime(); left > 0; left = due - System.nanoTime()) {
+                LockSupport.parkNanos(left);
+            }
+            appender.append(data(appended, due));
+            appended++;
+            loop.pass(Duration.ZERO);
+        }
+    }
+
+    static String data(long number, long nanos) {
+        return String.format(Locale.ROOT, "@event %010d %019d %s", number, nanos, PADDING);
+    }
+
+    @Override
+    public void close() throws IOException {
+        loop.close();
+    }
+}

@@ -1,0 +1,157 @@
+package io.synap.bench.websocket;
+
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.nio.channels.ClosedSelectorException;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Any number of WebSockets to one server. They are opened one after another; one thread reads all of them and answers
+ * pings. If one is closed, the measurement fails. Confined to the measuring thread, except for the reading thread.
+ */
+public final class WebSocketEventLoop implements AutoCloseable {
+    private static final int READ_BYTES = 1 << 17;
+    private static final int SOURCES = 8;
+    private static final Duration POLL = Duration.ofMillis(2);
+    /**
+     * The pause between two turns, so that one turn reads many frames; otherwise the server would wake this thread for
+     * each frame. It is part of every measured latency.
+     */
+    private static final long PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+
+    private record PendingRegistration(BenchWebSocket link, String rest, String first) {}
+
+    private final int port;
+    private final Selector selector = Selector.open();
+    private final List<BenchWebSocket> links = new ArrayList<>();
+    private final Thread thread;
+
+    // Shared with the reading thread.
+    private final Queue<PendingRegistration> newcomers = new ConcurrentLinkedQueue<>();
+    private final AtomicLong pings = new AtomicLong();
+    private final CompletableFuture<Void> failure = new CompletableFuture<>();
+
+    public WebSocketEventLoop(int port) throws IOException {
+        this.port = port;
+        this.thread = Thread.ofPlatform().daemon().name("websockets").start(this::run);
+    }
+
+    /**
+     * Opens one more WebSocket.
+     *
+     * @param first the text to send at once; empty for none
+     */
+    public BenchWebSocket open(String path, String first, BenchWebSocket.Listener listener) throws IOException {
+        byte[] source = {127, 0, 0, (byte) (2 + links.size() % SOURCES)};
+        UpgradedWebSocket handshake = UpgradedWebSocket.open(port, InetAddress.getByAddress(source), path);
+        BenchWebSocket link = new BenchWebSocket(handshake.channel(), listener, links.size(), pings);
+        links.add(link);
+        newcomers.add(new PendingRegistration(link, handshake.rest(), first));
+        selector.wakeup();
+        return link;
+    }
+
+    /** Waits this long, or throws the exception of the reading thread. */
+    public void pass(Duration time) throws IOException, InterruptedException {
+        try {
+            failure.get(time.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException nothingFailed) {
+            return;
+        } catch (ExecutionException e) {
+            switch (e.getCause()) {
+                case IOException io -> throw io;
+                case UncheckedIOException io -> throw io.getCause();
+                case MeasurementException unreal -> throw unreal;
+                case null, default -> throw new MeasurementException("the load failed: " + e.getCause(), e);
+            }
+        }
+    }
+
+    /** Waits for a condition that the reading thread makes true; false after a timeout. */
+    public boolean await(BooleanSupplier condition, Duration timeout) throws IOException, InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() - deadline > 0) {
+                return false;
+            }
+            pass(POLL);
+        }
+        return true;
+    }
+
+    /** The number of answered pings. */
+    public long pings() {
+        return pings.getAcquire();
+    }
+
+    private void run() {
+        byte[] in = new byte[READ_BYTES];
+        try {
+            while (selector.isOpen()) {
+                selector.select(key -> ready(key, in));
+                greet();
+                LockSupport.parkNanos(PAUSE_NANOS);
+            }
+        } catch (ClosedSelectorException ended) {
+            return;
+        } catch (IOException | RuntimeException e) {
+            failure.completeExceptionally(e);
+        }
+    }
+
+    private void greet() throws IOException {
+        for (PendingRegistration next = newcomers.poll(); next != null; next = newcomers.poll()) {
+            next.link().register(selector);
+            byte[] first = next.first().getBytes(StandardCharsets.UTF_8);
+            if (first.length > 0) {
+                next.link().send(first, first.length);
+            }
+            byte[] rest = next.rest().getBytes(StandardCharsets.ISO_8859_1);
+            next.link().receive(rest, rest.length);
+        }
+    }
+
+    private static void ready(SelectionKey key, byte[] in) {
+        BenchWebSocket link = (BenchWebSocket) key.attachment();
+        try {
+            if (key.isWritable()) {
+                link.flush();
+            }
+            if (key.isReadable()) {
+                link.read(in);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Closes without close frames, as many clients do. */
+    @Override
+    public void close() throws IOException {
+        selector.close();
+        try {
+            thread.join();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        for (BenchWebSocket link : links) {
+            link.close();
+        }
+    }
+}

@@ -1,0 +1,111 @@
+package io.synap.bench.pubsub;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.LaunchOptions;
+import io.synap.bench.server.NatsLauncher;
+import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.server.RedisLauncher;
+import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.system.ChildProcessRegistry;
+import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.ExecutableFinder;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FanoutLoadGeneratorTest {
+    private static final int PIPELINE = 16;
+    private static final long AHEAD_BYTES = 1 << 20;
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void everyDeliveryIsCounted() throws IOException, InterruptedException {
+        try (FakePubSubServer server = new FakePubSubServer(0)) {
+            FanoutLoadGenerator.Outcome outcome = run(PubSubTopology.oneChannel(), 3, new RespDialect(), server.port());
+            assertThat(outcome.deliveries()).isEqualTo(server.deliveries()).isPositive();
+            assertThat(outcome.perSecond()).isPositive();
+        }
+    }
+
+    @Test
+    void aDeliveryThatIsLostFailsTheRun() throws IOException {
+        try (FakePubSubServer server = new FakePubSubServer(100)) {
+            assertThatThrownBy(() -> runUntilFailure(PubSubTopology.channels(32), 1, server))
+                    .isInstanceOf(MeasurementException.class)
+                    .hasMessageStartingWith("the received data differs");
+        }
+    }
+
+    @Test
+    void aServerThatEndsFailsTheRun() throws IOException {
+        FakePubSubServer server = new FakePubSubServer(-100);
+        assertThatThrownBy(() -> runUntilFailure(PubSubTopology.oneChannel(), 2, server))
+                .isInstanceOf(IOException.class);
+        server.close();
+    }
+
+    @Test
+    @Tag("ci")
+    void redisDeliversAsExpected() throws IOException, InterruptedException {
+        assumeTrue(ExecutableFinder.installed(RedisLauncher.PROGRAM));
+        try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
+            everySubject(new RedisLauncher(children), new RespDialect());
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void natsDeliversAsExpected() throws IOException, InterruptedException {
+        assumeTrue(ExecutableFinder.installed(NatsLauncher.PROGRAM));
+        try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
+            everySubject(new NatsLauncher(children, Path.of(NatsLauncher.PROGRAM)), new NatsDialect());
+        }
+    }
+
+    private void everySubject(BenchServerProvider source, PubSubDialect dialect) throws IOException, InterruptedException {
+        try (BenchServer server = source.launch(LaunchOptions.of(PersistenceMode.NONE, folder))) {
+            server.awaitReady(Duration.ofSeconds(30));
+            for (PubSubTopology subject : List.of(PubSubTopology.oneChannel(), PubSubTopology.patterns(200), PubSubTopology.channels(320))) {
+                assertThat(run(subject, 4, dialect, server.port()).deliveries()).isPositive();
+            }
+        }
+    }
+
+    private static void runUntilFailure(PubSubTopology subject, int subscribers, FakePubSubServer server)
+            throws IOException, InterruptedException {
+        FanoutLoadGenerator.Plan plan =
+                new FanoutLoadGenerator.Plan(subject, subscribers, PIPELINE, AHEAD_BYTES, Duration.ZERO, Duration.ofMinutes(1));
+        var _ = new FanoutLoadGenerator(plan, new RespDialect(), server.port(), () -> 0).run();
+    }
+
+    private static FanoutLoadGenerator.Outcome run(PubSubTopology subject, int subscribers, PubSubDialect dialect, int port)
+            throws IOException, InterruptedException {
+        for (int attempt = 1; ; attempt++) {
+            FanoutLoadGenerator.Plan plan = new FanoutLoadGenerator.Plan(
+                    subject,
+                    subscribers,
+                    PIPELINE,
+                    AHEAD_BYTES,
+                    Duration.ofMillis(50),
+                    Duration.ofMillis(100L << attempt));
+            try {
+                return new FanoutLoadGenerator(plan, dialect, port, () -> 0).run();
+            } catch (MeasurementException failed) {
+                // A stall can outlast a short measurement.
+                if (attempt == 8 || !String.valueOf(failed.getMessage()).startsWith("no message was delivered")) {
+                    throw failed;
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,134 @@
+package io.synap.bench.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.bench.system.MachineInfo;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.DoubleStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BenchmarkReportTest {
+    private static final LineChartData CURVE = new LineChartData(
+            "latency.p99",
+            "Latency <script>",
+            new LineChartData.Axis("throughput", "op/s", false),
+            new LineChartData.Axis("p99", "ms", true),
+            List.of(
+                    new LineChartData.Line("synap", List.of(new LineChartData.Point(0, 0.1), new LineChartData.Point(60_000, 10))),
+                    new LineChartData.Line("a|b", List.of(new LineChartData.Point(30_000, 0), new LineChartData.Point(Double.NaN, 1)))));
+    private static final BenchmarkRowResult LATENCY = new BenchmarkRowResult.Measured(
+            "latency",
+            List.of(),
+            List.of(),
+            List.of(CURVE),
+            List.of(
+                    new ResourceFootprint("synap", 200 << 20, 3 << 20, new ResourceFootprint.Pauses(4, 10, 5)),
+                    new ResourceFootprint("redis", 100 << 20, 0, null)));
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void oneFileKeepsSeveralSuitesWithCurvesAndFootprints() throws IOException {
+        Path file = folder.resolve("all.json");
+        BenchmarkReport report = report(BenchmarkSuite.KV, results(LATENCY));
+        report.add(BenchmarkSuite.QUEUE, ExampleResults.amongSeveral());
+        report.writeJson(file);
+
+        assertThat(BenchmarkResultsFile.readSuites(file))
+                .isEqualTo(Map.of(BenchmarkSuite.KV, results(LATENCY), BenchmarkSuite.QUEUE, ExampleResults.amongSeveral()));
+        assertThat(BenchmarkResultsFile.read(file).rows()).extracting(BenchmarkRowResult::row).containsExactly("latency", "everysec");
+    }
+
+    @Test
+    void anOlderFileBelongsToTheSuiteOfItsCommand() throws IOException {
+        Path file = Files.writeString(folder.resolve("old.json"), """
+            {"format": 1, "command": "./synap bench queue --rows kv",
+             "machine": {"processor": "p", "cores": 2, "kernel": "k", "jdk": "j", "peers": "r", "filesystem": "f", "date": "d"},
+             "rows": [{"row": "everysec", "figures": [], "notes": ["n"]}]}
+            """);
+
+        assertThat(BenchmarkResultsFile.readSuites(file)).containsOnlyKeys(BenchmarkSuite.QUEUE);
+        assertThat(BenchmarkResultsFile.read(file).rows())
+                .containsExactly(new BenchmarkRowResult.Measured("everysec", List.of(), List.of("n")));
+    }
+
+    @Test
+    void theIndexAlsoShowsTheSuitesOfEarlierRuns() throws IOException {
+        report(BenchmarkSuite.QUEUE, ExampleResults.amongSeveral()).writeFolder(folder);
+        report(BenchmarkSuite.KV, ExampleResults.results()).writeFolder(folder);
+
+        assertThat(folder.resolve("index.html"))
+                .content()
+                .contains("Benchmarks: queues", "Benchmarks: keys", "2 of 3 targets met", "±3 %");
+        assertThat(folder.resolve("kv.html")).content().doesNotContain("Benchmarks: queues");
+    }
+
+    @Test
+    void aRowThatIsMeasuredAgainReplacesItsFailures() throws IOException {
+        BenchmarkRowResult other = new BenchmarkRowResult.Skipped("http", "no wrk");
+        SuiteResults first =
+                results(new BenchmarkRowResult.Skipped("latency", "x"), new BenchmarkRowResult.Failed("latency with redis", "x"), other);
+
+        assertThat(first.updatedBy(results(LATENCY)).rows()).containsExactly(LATENCY, other);
+        MachineInfo larger = new MachineInfo("Some CPU", 16, "", "", "", "", "");
+        assertThatThrownBy(() -> first.updatedBy(new SuiteResults(larger, "", List.of())))
+                .hasMessageContaining("different machines");
+    }
+
+    @Test
+    void textFromServersStaysText() throws IOException {
+        BenchmarkReport report = report(BenchmarkSuite.KV, results(LATENCY, new BenchmarkRowResult.Failed("p1", "<script>\n# [a](b)")));
+        report.writeManual(folder);
+        report.writeHtml(folder.resolve("page.html"));
+
+        assertThat(folder.resolve("page.html"))
+                .content()
+                .doesNotContain("<script")
+                .contains("&lt;script&gt;");
+        assertThat(folder.resolve("benchmarks.md"))
+                .content()
+                .contains(
+                        "Failed: \\<script> # \\[a\\](b).",
+                        "| a\\|b |",
+                        "](benchmarks-latency-p99.svg)",
+                        "| synap | 200 | 3.0 | 4 | 10.0 | 5.00 |");
+        assertThat(folder.resolve("benchmarks-latency-p99.svg")).content().doesNotContain("<script");
+    }
+
+    @Test
+    void aCurveSpansItsAxesAndOmitsPointsThatHaveNoPlace() {
+        assertThat(SvgLineChart.render(CURVE))
+                .contains("points='72.0,308.0 572.0,48.0 '", "points=''", ">60 k<", ">0.1<")
+                .doesNotContain("NaN");
+        assertThat(SvgLineChart.render(new LineChartData("", "", CURVE.x(), CURVE.y(), List.of())))
+                .doesNotContain("NaN");
+    }
+
+    @Test
+    void marksAreRoundAndEncloseTheValues() {
+        assertThat(ChartAxisScale.of(DoubleStream.of(25, 400).summaryStatistics(), true).marks())
+                .containsExactly(20.0, 50.0, 100.0, 200.0, 500.0);
+        assertThat(ChartAxisScale.of(DoubleStream.of(10, 9_000).summaryStatistics(), true)
+                        .marks())
+                .containsExactly(10.0, 100.0, 1e3, 1e4);
+        assertThat(ChartAxisScale.of(DoubleStream.of(-3, 7).summaryStatistics(), false).marks())
+                .containsExactly(-4.0, -2.0, 0.0, 2.0, 4.0, 6.0, 8.0);
+    }
+
+    private static SuiteResults results(BenchmarkRowResult... rows) {
+        return new SuiteResults(ExampleResults.results().machine(), "./synap bench kv", List.of(rows));
+    }
+
+    private static BenchmarkReport report(BenchmarkSuite suite, SuiteResults results) throws IOException {
+        BenchmarkReport report = new BenchmarkReport();
+        report.add(suite, results);
+        return report;
+    }
+}

@@ -1,0 +1,101 @@
+package io.synap.bench.soak;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.bench.report.BenchmarkRowResult;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.IntToDoubleFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class GaugeDriftTest {
+    private static final int SAMPLES = 30;
+    private static final int SEEDS = 500;
+
+    @Test
+    void leakIsFoundAmongNoiseAndSpikes() {
+        for (int seed = 0; seed < SEEDS; seed++) {
+            Random random = new Random(seed);
+            assertThat(grows(LeakGauge.HEAP, i -> 30 + 0.2 * i + 0.2 * random.nextGaussian() + (i % 11 == 3 ? 40 : 0)))
+                    .as("seed %d", seed)
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void oneFileForEachSampleIsALeak() {
+        assertThat(grows(LeakGauge.FILES, i -> 80 + i)).isTrue();
+    }
+
+    @Test
+    void noiseAndSpikesAreNoLeak() {
+        for (int seed = 0; seed < SEEDS; seed++) {
+            Random random = new Random(seed);
+            assertThat(grows(LeakGauge.HEAP, _ -> 30 + random.nextGaussian() + (random.nextInt(10) == 0 ? 40 : 0)))
+                    .as("seed %d", seed)
+                    .isFalse();
+        }
+    }
+
+    @Test
+    void noiseAboveTheAllowanceIsNoLeak() {
+        assertThat(grows(LeakGauge.HEAP, i -> 30 + 0.2 * i + 9 * Math.sin(2.0 * i))).isFalse();
+    }
+
+    @Test
+    void singleStepIsNoLeak() {
+        for (int at = 0; at < SAMPLES; at++) {
+            int step = at;
+            assertThat(grows(LeakGauge.RESIDENT, i -> i < step ? 300 : 400))
+                    .as("step at %d", at)
+                    .isFalse();
+        }
+    }
+
+    @Test
+    void logThatGrowsUntilEachSnapshotIsNoLeak() {
+        assertThat(grows(LeakGauge.DISK, i -> 50 + 20 * (i % 7))).isFalse();
+    }
+
+    @Test
+    void logOfAMemberMayFillItsCache() {
+        List<Double> filling =
+                IntStream.range(0, SAMPLES).mapToObj(i -> 30 + 0.5 * i).toList();
+        GaugeDrift drift = GaugeDrift.of(LeakGauge.HEAP, filling).orElseThrow();
+
+        assertThat(drift.grows(true)).isFalse();
+        assertThat(drift.grows(false)).isTrue();
+    }
+
+    @Test
+    void fewSamplesAreNotJudged() {
+        assertThat(GaugeDrift.of(LeakGauge.HEAP, List.of(10.0, 20.0, 30.0))).isEmpty();
+    }
+
+    @Test
+    void leakOfOneProcessFailsTheRunAlthoughItsRestartFreesTheMemory() {
+        GaugeDriftTracker watch = new GaugeDriftTracker();
+        for (int i = 0; i < 2 * SAMPLES; i++) {
+            Optional<String> process = Optional.of(i < SAMPLES ? "first" : "second");
+            watch.add(new GaugeDriftTracker.Sample(i, "n0", process, Map.of(LeakGauge.HEAP, i < SAMPLES ? 30.0 + i : 30)));
+        }
+        SoakPlan plan = new SoakPlan(Duration.ofHours(1), Duration.ZERO, 1, 100, Optional.empty(), true, false, 1);
+        SoakContext run = new SoakContext(plan, List.of(), new PlannedOutages(), new SoakFindings(_ -> {}), new StepLatencyRecorder());
+
+        List<BenchmarkRowResult> rows = new SoakVerdict(run, watch, stretch -> List.of("Leaked in " + stretch)).rows();
+
+        assertThat(rows.getLast())
+                .isEqualTo(new BenchmarkRowResult.Failed(
+                        "soak", "heap after GC of first keeps growing: 34.0, 44.0, 54.0 MiB [Leaked in first]"));
+    }
+
+    private static boolean grows(LeakGauge gauge, IntToDoubleFunction sample) {
+        List<Double> samples =
+                IntStream.range(0, SAMPLES).mapToDouble(sample).boxed().toList();
+        return GaugeDrift.of(gauge, samples).orElseThrow().grows(false);
+    }
+}

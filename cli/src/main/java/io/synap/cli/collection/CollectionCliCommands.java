@@ -1,0 +1,140 @@
+package io.synap.cli.collection;
+
+import io.synap.cli.command.ClientCommand;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.CommandNode;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ResultPrinter;
+import io.synap.protocol.table.RespCommandMapping;
+import io.synap.protocol.table.RespCommandMapping.Field;
+import io.synap.protocol.table.RespCommandMappings;
+import io.synap.protocol.table.FieldType;
+import io.synap.protocol.table.RespReplyConversion;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** A command for each of {@link RespCommandMappings}: its required fields are arguments, and the others are options. Stateless. */
+public final class CollectionCliCommands {
+    private static final Set<FieldType> REPEATED =
+            EnumSet.of(FieldType.KEYS, FieldType.VALUES, FieldType.OCTETS, FieldType.PAIRS);
+
+    /** The ranges of bitmaps count bytes, as in Redis. The server's default is bits. */
+    private static final CliParameter<String> BITMAP_UNIT = CliParameter.choice(
+                    "--unit UNIT", "unit", "One of byte, bit. Default: byte.", "byte", "bit")
+            .withDefault("byte");
+
+    private CollectionCliCommands() {}
+
+    /** Adds a group for each family. */
+    public static void addTo(Map<String, Supplier<CommandNode>> all) {
+        all.put("hash", () -> withStats("hash", "Use hashes: fields with values."));
+        all.put("list", () -> withStats("list", "Use lists."));
+        all.put("set", () -> withStats("set", "Use sets."));
+        all.put("sortedset", () -> withStats("sortedset", "Use sorted sets: members with scores."));
+        all.put("bitmap", () -> withStats("bitmap", "Use the bits of a value."));
+        all.put("hyperloglog", () -> withStats("hyperloglog", "Estimate numbers of distinct elements."));
+        all.put("geospatial", () -> withStats("geospatial", "Store and find places."));
+        all.put("script", CollectionCliCommands::scripts);
+    }
+
+    private static CommandGroup withStats(String family, String description) {
+        CommandGroup group = group(family, description);
+        group.command("stats", "Print figures about all keys of this type.").calls(family + ".stats", ResultPrinter.result());
+        return group;
+    }
+
+    private static CommandGroup scripts() {
+        CommandGroup group = group("script", "Run Lua scripts and transactions.");
+        group.command("flush", "Empty the cache of scripts.").calls("script.flush", ResultPrinter.result());
+        group.command("kill", "Stop the long scripts that have not written.").calls("script.kill", ResultPrinter.result());
+        group.command("transaction", "Execute several commands as one. Exit code 1 if a watched key has changed.")
+                .with(CliParameter.json("COMMANDS", "commands", "A JSON list of {command, payload}."))
+                .with(CliParameter.json("--watch JSON", "watch", "The version that each of these keys must have."))
+                .with(CliParameter.json(
+                        "--watch-rooms JSON", "watch_rooms", "The next offset that each of these rooms must have."))
+                .calls(
+                        "transaction.run",
+                        ResultPrinter.result().okIf(result -> result.get("success").flag()));
+        return group;
+    }
+
+    private static CommandGroup group(String family, String description) {
+        CommandGroup group = new CommandGroup(family, description);
+        RespCommandMapping previous = null;
+        ClientCommand command = null;
+        for (RespCommandMapping row : RespCommandMappings.ALL) {
+            if (row.name().startsWith(family + ".")) {
+                String verb = row.name().substring(family.length() + 1).replace('_', '-');
+                if (command != null && previous != null && previous.steps().equals(row.steps())) {
+                    command.alias(verb);
+                } else {
+                    command = group.command(verb, "As " + row.redisName() + " of Redis.");
+                    complete(command, row);
+                }
+                previous = row;
+            }
+        }
+        return group;
+    }
+
+    private static void complete(ClientCommand command, RespCommandMapping row) {
+        List<Field> fields = row.fields();
+        boolean restTaken = false;
+        for (int i = 0; i < fields.size(); i++) {
+            Field field = fields.get(i);
+            String label = field.name().toUpperCase(Locale.ROOT);
+            boolean isLast = fields.subList(i + 1, fields.size()).stream()
+                    .noneMatch(later -> later.required() || REPEATED.contains(later.type()));
+            if (REPEATED.contains(field.type()) && isLast && !restTaken) {
+                command.with(parameter(field.required() ? label + "..." : "[" + label + "...]", field));
+                restTaken = true;
+            } else if (field.required() && !REPEATED.contains(field.type())) {
+                command.with(parameter(label, field));
+            } else if (row.name().startsWith("bitmap.") && field.name().equals("unit")) {
+                command.with(BITMAP_UNIT);
+            } else {
+                String option =
+                        "--" + field.name().replace('_', '-') + (field.type() == FieldType.FLAG ? "" : " " + label);
+                command.with(field.required() ? parameter(option, field).required() : parameter(option, field));
+            }
+        }
+        if (row.redisName().matches("B[LRZ](POP.*|MOVE)")) {
+            command.with(CliInvocation.WAIT);
+        }
+        RespCommandMapping.Result first = row.results().getFirst();
+        command.calls(row.name(), first.form() == RespReplyConversion.INTEGER ? ResultPrinter.number(first.name()) : ResultPrinter.result());
+    }
+
+    private static CliParameter<?> parameter(String synopsis, Field field) {
+        String name = field.name();
+        String usual = field.otherwise().isEmpty() ? "" : "Default: " + field.otherwise() + ".";
+        return switch (field.type()) {
+            case KEY, VALUE -> CliParameter.text(synopsis, name, usual);
+            case TEXT ->
+                name.equals("script")
+                        ? CliParameter.content(synopsis, name, "The text, - for standard input, or @FILE.")
+                        : CliParameter.text(synopsis, name, usual);
+            case KEYS, VALUES, OCTETS -> CliParameter.texts(synopsis, name, "One or more.");
+            case INTEGER, COUNT -> CliParameter.signed(synopsis, name, usual);
+            case NUMBER -> CliParameter.decimal(synopsis, name, usual);
+            case FLAG -> CliParameter.flag(synopsis, name, "The option " + name.toUpperCase(Locale.ROOT) + ".");
+            case WORD ->
+                CliParameter.choice(
+                        synopsis,
+                        name,
+                        "One of " + String.join(", ", field.words()) + ". " + usual,
+                        field.words().toArray(String[]::new));
+            case PAIRS -> CliParameter.pairs(synopsis, name, "FIELD=VALUE, one or more.");
+            case NUMBERS -> CliParameter.json(synopsis, name, "A JSON list of numbers.");
+            case SCORED -> CliParameter.json(synopsis, name, "A JSON list of {member, score}.");
+            case LOCATIONS -> CliParameter.json(synopsis, name, "A JSON list of {member, lon, lat}.");
+            case OPERATIONS ->
+                CliParameter.json(synopsis, name, "A JSON list of {operation, offset, width, signed, value, increment}.");
+        };
+    }
+}

@@ -1,0 +1,81 @@
+package io.synap.cli.command;
+
+import io.synap.cli.output.ColorChoice;
+import io.synap.cli.output.AnsiStyle;
+import io.synap.client.error.SynapClientException;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.text.FilePaths;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.UncheckedIOException;
+import java.nio.file.NoSuchFileException;
+import java.util.Locale;
+import java.util.Objects;
+import picocli.CommandLine;
+import picocli.CommandLine.ParameterException;
+
+/** Reports errors on standard error, with a hint, and returns the exit code. Immutable. */
+public final class CliErrorReporter {
+    private final AnsiStyle style;
+
+    public CliErrorReporter(CommandContext context) {
+        this.style = GlobalOptions.style(ColorChoice.AUTO, context.terminal().err(), context.environment());
+    }
+
+    public boolean isColored() {
+        return style.isColored();
+    }
+
+    /** Reports the failure of a command. */
+    public int report(Exception failure, CommandLine line) {
+        return switch (failure) {
+            case SynapClientException known ->
+                print(line.getErr(), known.code() + " " + known.detail(), hintOf(known), ExitCodes.of(known));
+            case ParameterException wrong -> UsageErrors.report(wrong, this);
+            case UncheckedIOException io -> report(Objects.requireNonNull(io.getCause()), line);
+            case IOException io -> report(io, line);
+            case InterruptedException _ -> ExitCodes.INTERRUPTED;
+            case IllegalArgumentException wrong ->
+                print(line.getErr(), "USAGE " + wrong.getMessage(), helpOf(line), ExitCodes.USAGE);
+            default ->
+                print(
+                        line.getErr(),
+                        "INTERNAL " + failure,
+                        "this is a bug in the command line; please report it with the command that you used",
+                        ExitCodes.FAULT);
+        };
+    }
+
+    private static String hintOf(SynapClientException failure) {
+        return failure.is(ErrorCode.UNAUTHENTICATED)
+                ? "log in with '--user NAME', or with a key in '--key-file FILE' or SYNAP_KEY"
+                : failure.hint();
+    }
+
+    private int report(IOException failure, CommandLine line) {
+        String message = FilePaths.explain(failure);
+        if (failure instanceof NoSuchFileException) {
+            return report(new IllegalArgumentException(message, failure), line);
+        }
+        return isClosedPipe(message) ? ExitCodes.OK : print(line.getErr(), "IO " + message, "", ExitCodes.NEGATIVE);
+    }
+
+    /** A reader that closes the pipe, as {@code head} does, is not an error. */
+    public static boolean isClosedPipe(String message) {
+        String text = message.toLowerCase(Locale.ROOT);
+        return text.contains("broken pipe") || text.contains("pipe closed") || text.contains("being closed");
+    }
+
+    static String helpOf(CommandLine line) {
+        return "'" + line.getCommandSpec().qualifiedName() + " --help' shows the usage";
+    }
+
+    int print(PrintWriter err, String message, String hint, int exitCode) {
+        err.println(style.red("error:") + " " + message);
+        if (!hint.isEmpty()) {
+            err.println(style.yellow("hint:") + " " + hint);
+        }
+        err.flush();
+        return exitCode;
+    }
+}

@@ -1,0 +1,250 @@
+package io.synap.cli.command;
+
+import io.synap.cli.output.JsonValueParser;
+import io.synap.cli.output.JsonValueFormatter;
+import io.synap.client.error.ClientFault;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.wire.Value;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.ProtocolException;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublisher;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.function.BiConsumer;
+import javax.net.ssl.SSLHandshakeException;
+
+/**
+ * Plain HTTP requests, for uploads and for commands about a server itself. A member of a cluster answers the latter itself, also without a
+ * leader, but forwards a WebSocket to its leader. Stateless.
+ */
+public final class CliHttpClient {
+    private static final String API = "/api/v1";
+
+    private static final int DOWNLOAD_BYTES = 64 << 10;
+
+    private interface BodyReader<T> {
+        T read(int status, InputStream body) throws IOException;
+    }
+
+    private CliHttpClient() {}
+
+    /** Sends a command by its route if it is about the server itself; empty for all other commands. */
+    static Optional<Value> callIfAboutServer(CliInvocation run, String command, Value fields) {
+        String route = switch (command) {
+            case "info" -> "GET /info" + query("section", fields.get("section"));
+            case "config.show" -> "GET /config";
+            case "config.reload" -> "POST /config/reload";
+            case "client.list" -> "GET /clients";
+            case "client.kill" -> "DELETE /clients/" + fields.get("id").integer();
+            case "replication.info" -> "GET /replication";
+            case "replication.follow", "replication.promote", "cluster.drain", "cluster.remove" ->
+                "POST /" + command.replace('.', '/');
+            default -> "";
+        };
+        if (route.isEmpty()) {
+            return Optional.empty();
+        }
+        String[] parts = route.split(" ", 2);
+        String body = parts[0].equals("POST") ? JsonValueFormatter.of(fields) : "";
+        return Optional.of(json(run, parts[0], API + parts[1], body, run.deadline()));
+    }
+
+    private static String query(String name, Value value) {
+        return value.isNull() ? "" : "?" + name + "=" + URLEncoder.encode(value.text(), StandardCharsets.UTF_8);
+    }
+
+    /**
+     * The JSON document of a response.
+     *
+     * @throws SynapClientException if the server returned an error
+     */
+    public static Value json(CliInvocation run, String method, String path, Duration timeout) {
+        return json(run, method, path, "", timeout);
+    }
+
+    /** As {@link #json(CliInvocation, String, String, Duration)}, for a request with a body. */
+    public static Value json(CliInvocation run, String method, String path, String body, Duration timeout) {
+        return document(text(run, method, path, body, timeout));
+    }
+
+    /** As {@link #json(CliInvocation, String, String, String, Duration)}, for any text. */
+    public static String text(CliInvocation run, String method, String path, String body, Duration timeout) {
+        HttpRequest.Builder request = HttpRequest.newBuilder().method(method, BodyPublishers.noBody());
+        if (!body.isEmpty()) {
+            request.header("Content-Type", "application/json").method(method, BodyPublishers.ofString(body));
+        }
+        return send(run, request, path, timeout, checked(method));
+    }
+
+    /** Posts bytes once the server has agreed to read them, and returns the JSON document of the response. */
+    public static Value upload(CliInvocation run, String path, BodyPublisher bytes, Duration timeout) {
+        HttpRequest.Builder request = HttpRequest.newBuilder()
+                .header("Content-Type", "application/octet-stream")
+                .expectContinue(true)
+                .POST(bytes);
+        return document(send(run, request, path, timeout, checked("POST")));
+    }
+
+    /**
+     * Copies the body of a response as it arrives, and returns its size.
+     *
+     * @param timeout until the response starts
+     * @throws SynapClientException also if the response breaks
+     * @throws UncheckedIOException if the target fails
+     */
+    public static long download(
+            CliInvocation run, String path, RequestBuilder arguments, OutputStream target, Duration timeout) {
+        StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+        arguments
+                .scalars()
+                .members()
+                .forEach((name, value) -> query.add(URLEncoder.encode(name, StandardCharsets.UTF_8) + "="
+                        + URLEncoder.encode(
+                                value instanceof Value.Text(var text) ? text : JsonValueFormatter.of(value),
+                                StandardCharsets.UTF_8)));
+        return send(run, HttpRequest.newBuilder(), path + query, timeout, (status, body) -> {
+            if (status != 200) {
+                throw refusal("GET", status, new String(body.readAllBytes(), StandardCharsets.UTF_8));
+            }
+            byte[] buffer = new byte[DOWNLOAD_BYTES];
+            long size = 0;
+            try {
+                for (int count; (count = body.read(buffer)) >= 0; size += count) {
+                    write(target, buffer, count);
+                }
+            } catch (IOException broken) {
+                throw SynapClientException.of(
+                        ClientFault.CONNECTION_LOST,
+                        "the response broke after " + size + " bytes, so it is incomplete",
+                        broken);
+            }
+            return size;
+        });
+    }
+
+    /**
+     * Posts arguments, and emits the server-sent events of the response, each with one line of JSON. Returns the data
+     * of the event {@code done}.
+     *
+     * @param timeout until the response starts
+     * @throws SynapClientException also for an event {@code error}, and if the response breaks
+     */
+    public static Value events(
+            CliInvocation run, String path, RequestBuilder arguments, Duration timeout, BiConsumer<String, Value> reader) {
+        HttpRequest.Builder request = HttpRequest.newBuilder()
+                .header("Content-Type", "application/json")
+                .POST(BodyPublishers.ofString(JsonValueFormatter.of(arguments.scalars())));
+        return send(run, request, path, timeout, (status, body) -> {
+            if (status != 200) {
+                throw refusal("POST", status, new String(body.readAllBytes(), StandardCharsets.UTF_8));
+            }
+            BufferedReader lines = new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8));
+            String type = "";
+            for (String line; (line = lines.readLine()) != null; ) {
+                if (line.startsWith("event: ")) {
+                    type = line.substring("event: ".length());
+                } else if (line.startsWith("data: ")) {
+                    String data = line.substring("data: ".length());
+                    switch (type) {
+                        case "done" -> {
+                            return document(data);
+                        }
+                        case "error" -> throw refusal("POST", 500, data);
+                        default -> reader.accept(type, document(data));
+                    }
+                }
+            }
+            throw new IOException("the response has ended before the answer");
+        });
+    }
+
+    private static void write(OutputStream target, byte[] bytes, int count) {
+        try {
+            target.write(bytes, 0, count);
+            target.flush();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    private static BodyReader<String> checked(String method) {
+        return (status, body) -> {
+            String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
+            if (status >= 400) {
+                throw refusal(method, status, text);
+            }
+            return text;
+        };
+    }
+
+    private static SynapClientException refusal(String method, int status, String body) {
+        if (status >= 502 && !body.startsWith("{")) {
+            // A proxy may have forwarded the request before it lost the server.
+            return SynapClientException.of(
+                    method.equals("GET") ? ClientFault.NOT_CONNECTED : ClientFault.CONNECTION_LOST,
+                    "a proxy answers " + status + " in the place of the server",
+                    null);
+        }
+        Value problem = document(body);
+        return SynapClientException.ofServer(
+                problem.get("code").textIfAny().orElse("HTTP_" + status),
+                problem.get("detail").textIfAny().orElse("status " + status));
+    }
+
+    private static Value document(String body) {
+        try {
+            return JsonValueParser.parse(body);
+        } catch (IllegalArgumentException other) {
+            throw SynapClientException.of(
+                    ClientFault.PROTOCOL_BROKEN,
+                    "the answer is not JSON; a proxy or another program has sent it",
+                    other);
+        }
+    }
+
+    private static <T> T send(
+            CliInvocation run, HttpRequest.Builder request, String path, Duration timeout, BodyReader<T> reader) {
+        ServerAddress address = ServerAddress.firstListening(run.servers());
+        ClientConnectionCache.check(run.tls());
+        try (HttpClient client = HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .sslContext(run.tls().context())
+                .connectTimeout(timeout)
+                .build()) {
+            request.uri(address.http(path)).timeout(timeout);
+            HttpResponse<InputStream> response =
+                    client.send(run.login().addTo(request).build(), BodyHandlers.ofInputStream());
+            try (InputStream body = response.body()) {
+                return reader.read(response.statusCode(), body);
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw SynapClientException.of(ClientFault.INTERRUPTED);
+        } catch (HttpTimeoutException late) {
+            throw SynapClientException.of(ClientFault.DEADLINE_PASSED);
+        } catch (ProtocolException other) {
+            throw SynapClientException.of(ClientFault.NOT_CONNECTED, address + " does not speak HTTP", other);
+        } catch (IOException failed) {
+            boolean isUnsent = failed instanceof SSLHandshakeException
+                    || String.valueOf(failed.getMessage()).contains("SSL message");
+            throw SynapClientException.of(
+                    isUnsent ? ClientFault.NOT_CONNECTED : ClientFault.CONNECTION_LOST,
+                    address + ": " + failed.getMessage(),
+                    failed);
+        }
+    }
+}

@@ -1,0 +1,205 @@
+package io.synap.cli.command;
+
+import io.synap.cli.output.CliOutput;
+import io.synap.client.SynapClient;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.tls.TlsFiles;
+import io.synap.client.transport.Caller;
+import io.synap.client.wire.Value;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+
+/**
+ * One run of a command: the values of its parameters, the client and the output. Confined to one run at a time; picocli
+ * sets the values before each run.
+ */
+public final class CliInvocation implements Callable<Integer> {
+    private static final Duration DEADLINE = Duration.ofSeconds(10);
+    /** For requests that wait on the server. The time is added to the deadline. */
+    public static final CliParameter<Duration> WAIT =
+            CliParameter.time("--wait TIME", "wait_ms", "Time to wait if there are none.");
+
+    private final ClientCommand command;
+    private final CommandContext context;
+    private final CommandSpec spec = CommandSpec.wrapWithoutInspection(this);
+    private final Map<CliParameter<?>, ArgSpec> arguments;
+
+    CliInvocation(ClientCommand command, CommandContext context, Map<CliParameter<?>, ArgSpec> arguments) {
+        this.command = command;
+        this.context = context;
+        this.arguments = arguments;
+    }
+
+    /** The same command for picocli. */
+    CommandSpec spec() {
+        return spec;
+    }
+
+    public CommandContext context() {
+        return context;
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        try {
+            return command.run(this);
+        } catch (SynapClientException failure) {
+            throw ConnectionErrorHints.added(failure);
+        }
+    }
+
+    public CliOutput output() {
+        return GlobalOptions.output(this);
+    }
+
+    /** The servers that {@code --server} or the environment name. */
+    public List<String> servers() {
+        return GlobalOptions.servers(this);
+    }
+
+    /** The files for servers with TLS. */
+    public TlsFiles tls() {
+        return GlobalOptions.tls(this);
+    }
+
+    /** The credentials for the server. */
+    public CliCredentials login() {
+        return GlobalOptions.login(this);
+    }
+
+    /** The time limit of a call. */
+    public Duration deadline() {
+        return deadlineOr(DEADLINE);
+    }
+
+    /** The time limit of a call, with another default for slow commands. */
+    public Duration deadlineOr(Duration defaultTime) {
+        return GlobalOptions.deadline(this).orElse(defaultTime);
+    }
+
+    /** Whether a parameter is on the command line. */
+    public boolean has(CliParameter<?> parameter) {
+        ArgSpec argument = arguments.get(parameter);
+        return argument != null && isPresent(argument) && !isOff(argument);
+    }
+
+    /** Whether it is a flag with the value false. */
+    private static boolean isOff(ArgSpec argument) {
+        return argument.arity().max() == 0 && argument.stringValues().getLast().equalsIgnoreCase("false");
+    }
+
+    private static boolean isPresent(@Nullable ArgSpec argument) {
+        return argument != null && !argument.stringValues().isEmpty();
+    }
+
+    /** The value of a parameter, or its default. */
+    public <T> Optional<T> find(CliParameter<T> parameter) {
+        ArgSpec argument = arguments.get(parameter);
+        if (argument == null || !isPresent(argument)) {
+            return parameter.defaultValue();
+        }
+        // picocli converts to the type of the parameter.
+        @SuppressWarnings("unchecked")
+        T value = (T) argument.getValue();
+        return Optional.ofNullable(value);
+    }
+
+    /** The value of a parameter that is required or has a default. */
+    public <T> T get(CliParameter<T> parameter) {
+        return find(parameter).orElseThrow();
+    }
+
+    /** The text of the first argument, for messages. */
+    public String firstArgument() {
+        return spec.positionalParameters().stream()
+                .limit(1)
+                .map(argument -> String.join(" ", argument.stringValues()))
+                .collect(Collectors.joining());
+    }
+
+    /** The fields of all parameters. */
+    public RequestBuilder request() {
+        return request(true);
+    }
+
+    /** The fields of the arguments, without the options. */
+    public RequestBuilder argumentFields() {
+        return request(false);
+    }
+
+    private RequestBuilder request(boolean withOptions) {
+        RequestBuilder request = new RequestBuilder();
+        arguments.keySet().stream()
+                .filter(parameter -> withOptions || !parameter.isOption())
+                .forEach(parameter -> addTo(request, parameter));
+        return request;
+    }
+
+    /** Adds the fields of the options, except those that the request has. */
+    public void addOptionsTo(RequestBuilder request) {
+        arguments.keySet().stream().filter(CliParameter::isOption).forEach(option -> addTo(request, option));
+    }
+
+    private <T> void addTo(RequestBuilder request, CliParameter<T> parameter) {
+        String field = parameter.field();
+        Optional<T> value = field.isEmpty() ? Optional.empty() : find(parameter);
+        if (value.isEmpty()) {
+            return;
+        }
+        int dot = field.indexOf('.');
+        RequestBuilder target = dot < 0 ? request : request.object(field.substring(0, dot));
+        if (parameter.type() == ParameterType.CONTENT) {
+            target.bytes(field, content((String) value.get()));
+        } else {
+            parameter.type().encoder.add(target, field.substring(dot + 1), value.get());
+        }
+    }
+
+    /** The content that an argument stands for, see {@link ValueArgument#read}; decoded if there is {@code --base64}. */
+    public byte[] content(String argument) {
+        return isPresent(spec.findOption("--base64"))
+                ? ValueArgument.readBase64(argument, context.in())
+                : ValueArgument.read(argument, context.in());
+    }
+
+    /** A client whose calls have the time limit of {@code --deadline}. */
+    public SynapClient client() {
+        Duration waiting = find(WAIT).orElse(Duration.ZERO);
+        return context.connections().to(servers(), tls(), login(), deadline().plus(waiting));
+    }
+
+    /** Sends a command with the fields of the parameters, and returns the result. */
+    public Value call(String name) {
+        return call(name, request());
+    }
+
+    /** As {@link #call(String)}, with these fields. */
+    public Value call(String name, RequestBuilder request) {
+        return CliHttpClient.callIfAboutServer(this, name, request.scalars())
+                .orElseGet(() -> await(client().command(name, request.make())));
+    }
+
+    public static <T> T await(CompletionStage<T> stage) {
+        return Caller.await(stage);
+    }
+
+    /** The command line of the whole program. */
+    public CommandLine root() {
+        return spec.root().commandLine();
+    }
+
+    /** An error for parameters that cannot be used together. */
+    public ParameterException misused(String message) {
+        return new ParameterException(spec.commandLine(), message);
+    }
+}

@@ -1,0 +1,132 @@
+package io.synap.cli.command;
+
+import io.synap.protocol.text.NotTextException;
+import io.synap.protocol.text.TextEncoding;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Optional;
+
+/** Reads the lines of a text in any encoding, and converts them to UTF-8. Confined to its owner. */
+public final class InputLineReader {
+    static final int LINE_BYTES_MAX = 64 * 1024 * 1024;
+
+    private final InputStream in;
+    private final boolean isEncodingKnown;
+    private final boolean isText;
+    private TextEncoding encoding;
+    private byte[] lineEnd;
+    private long number;
+
+    public InputLineReader(InputStream in, InputEncoding configured) {
+        this.in = new BufferedInputStream(in, 64 * 1024);
+        this.isText = !configured.isBinary();
+        this.isEncodingKnown = configured.charset().isPresent() || configured.isBinary();
+        this.encoding = configured.charset().map(TextEncoding::new).orElse(TextEncoding.UTF_8);
+        this.lineEnd = "\n".getBytes(encoding.charset());
+    }
+
+    /**
+     * Returns the next line that is not blank, without the line end; empty at the end of the input.
+     *
+     * @throws IllegalArgumentException if the line is too long or is not text; the message has its number
+     */
+    public Optional<byte[]> next() {
+        Optional<byte[]> line = nextOrBlank();
+        while (line.isPresent() && isBlank(line.get())) {
+            line = nextOrBlank();
+        }
+        return line;
+    }
+
+    /** As {@link #next}, but also returns a blank line. */
+    public Optional<byte[]> nextOrBlank() {
+        try {
+            byte[] line = read();
+            return line.length == 0 ? Optional.empty() : Optional.of(strip(isText ? text(line) : line));
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    /** The next line with its line end, if it has one; empty at the end of the input. */
+    private byte[] read() throws IOException {
+        Line line = new Line();
+        number++;
+        int octet = in.read();
+        while (octet >= 0) {
+            line.write(octet);
+            if (number == 1 && line.size() <= TextEncoding.START_BYTES && !isEncodingKnown) {
+                encoding = TextEncoding.of(line.toByteArray());
+                lineEnd = "\n".getBytes(encoding.charset());
+            }
+            if (octet == lineEnd[lineEnd.length - 1] && line.endsWith(lineEnd)) {
+                break;
+            }
+            if (line.size() > LINE_BYTES_MAX) {
+                throw new IllegalArgumentException("line " + number + " holds more than " + LINE_BYTES_MAX + " bytes");
+            }
+            octet = in.read();
+        }
+        return line.toByteArray();
+    }
+
+    /** A buffer whose last bytes can be compared. */
+    private static final class Line extends ByteArrayOutputStream {
+        Line() {
+            super(256);
+        }
+
+        /** Compares at multiples of the length only, because characters start there. */
+        boolean endsWith(byte[] end) {
+            return count % end.length == 0 && Arrays.equals(buf, count - end.length, count, end, 0, end.length);
+        }
+    }
+
+    private byte[] text(byte[] line) {
+        try {
+            String text = encoding.decode(line);
+            return text.getBytes(StandardCharsets.UTF_8);
+        } catch (NotTextException wrong) {
+            throw new IllegalArgumentException(
+                    "line " + number + ": " + wrong.getMessage()
+                            + "; set the encoding of the input, such as --encoding windows-1252",
+                    wrong);
+        }
+    }
+
+    private static boolean isBlank(byte[] line) {
+        for (byte octet : line) {
+            if (octet != ' ' && octet != '\t' && octet != '\r' && octet != '\n') {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static byte[] strip(byte[] line) {
+        int end = line.length;
+        while (end > 0 && (line[end - 1] == '\n' || line[end - 1] == '\r')) {
+            end--;
+        }
+        return Arrays.copyOf(line, end);
+    }
+
+    /** The number of the last line, starting with 1. */
+    public long number() {
+        return number;
+    }
+
+    /** Whether input is available without waiting. */
+    public boolean isReady() {
+        try {
+            return in.available() > 0;
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package io.synap.cli.kv;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.PlainTextFormatter;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
+import io.synap.protocol.text.JsonErrorMessages;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.OptionalLong;
+
+/**
+ * A line of an export: {@code {"key":…,"value":…,"expire_at_ms":…}}, with {@code key_base64} and
+ * {@code value_base64} for bytes that are not text. Immutable; callers must not change the arrays.
+ */
+final class ExportedKey {
+    private static final JsonFactory JSON = new JsonFactory();
+
+    private final byte[] key;
+    private final byte[] value;
+    /** The expiry in milliseconds since 1970. */
+    private final OptionalLong deadlineMillis;
+
+    private ExportedKey(byte[] key, byte[] value, OptionalLong deadlineMillis) {
+        this.key = key;
+        this.value = value;
+        this.deadlineMillis = deadlineMillis;
+    }
+
+    /** Returns the line as JSON. */
+    static Value line(Value key, Value value, Value deadlineMillis) {
+        OutputObjectBuilder fields = new OutputObjectBuilder().value("key", key).value("value", asText(value));
+        if (!deadlineMillis.isNull()) {
+            fields.value("expire_at_ms", deadlineMillis);
+        }
+        return fields.make();
+    }
+
+    /** A stored value as text, also if it looks like JSON; bytes that are not text are unchanged. */
+    static Value asText(Value value) {
+        return value instanceof Value.Octets || value.isNull() ? value : new Value.Text(PlainTextFormatter.of(value));
+    }
+
+    /** @throws IllegalArgumentException if the line is invalid */
+    static ExportedKey parse(String line) {
+        byte[] key = null;
+        byte[] value = null;
+        OptionalLong deadline = OptionalLong.empty();
+        try (JsonParser in = JSON.createParser(line)) {
+            if (in.nextToken() != JsonToken.START_OBJECT) {
+                throw new IllegalArgumentException("not a JSON object");
+            }
+            for (String name = in.nextFieldName(); name != null; name = in.nextFieldName()) {
+                JsonToken token = in.nextToken();
+                switch (name) {
+                    case "key" -> key = text(in, token);
+                    case "value" -> value = text(in, token);
+                    case "key_base64" -> key = Base64.getDecoder().decode(in.getText());
+                    case "value_base64" -> value = Base64.getDecoder().decode(in.getText());
+                    case "expire_at_ms" -> deadline = OptionalLong.of(in.getLongValue());
+                    default -> in.skipChildren();
+                }
+            }
+            if (in.nextToken() != null) {
+                throw new IllegalArgumentException("unexpected text after the JSON object");
+            }
+        } catch (JsonProcessingException malformed) {
+            throw new IllegalArgumentException(
+                    "not a JSON object: " + JsonErrorMessages.plain(malformed.getOriginalMessage()), malformed);
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        }
+        if (key == null || value == null) {
+            throw new IllegalArgumentException(key == null ? "'key' is missing" : "'value' is missing");
+        }
+        return new ExportedKey(key, value, deadline);
+    }
+
+    private static byte[] text(JsonParser in, JsonToken token) throws IOException {
+        if (!token.isScalarValue() || token == JsonToken.VALUE_NULL) {
+            throw new IllegalArgumentException("'" + in.currentName() + "' is not text");
+        }
+        return in.getText().getBytes(StandardCharsets.UTF_8);
+    }
+
+    int bytes() {
+        return key.length + value.length;
+    }
+
+    Arguments arguments() {
+        Arguments arguments = Arguments.none().bytes("key", key).bytes("value", value);
+        deadlineMillis.ifPresent(millis -> arguments.integer("expire_at_ms", millis));
+        return arguments;
+    }
+}

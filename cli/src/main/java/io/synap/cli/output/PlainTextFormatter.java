@@ -1,0 +1,68 @@
+package io.synap.cli.output;
+
+import io.synap.client.wire.Value;
+import java.util.Base64;
+import java.util.Locale;
+
+/** Writes values as text. Stateless. */
+public final class PlainTextFormatter {
+    /** The prefix of bytes that are not text. */
+    public static final String BASE64_MARK = "base64:";
+
+    private PlainTextFormatter() {}
+
+    /** Returns the text of any value, which can have several lines. */
+    public static String of(Value value) {
+        return switch (value) {
+            case Value.Null() -> "";
+            case Value.Flag(var flag) -> flag ? "yes" : "no";
+            case Value.Whole(var number) -> Long.toString(number);
+            case Value.Fraction(var number) -> fraction(number);
+            case Value.Text(var text) -> text;
+            case Value.Octets octets -> base64(octets.value());
+            case Value.Json(var document) -> document;
+            case Value.Structure _, Value.Sequence _ -> JsonValueFormatter.of(value);
+        };
+    }
+
+    private static String base64(byte[] bytes) {
+        return BASE64_MARK + Base64.getEncoder().encodeToString(bytes);
+    }
+
+    /**
+     * Returns text on one line for a table, with escaped control characters, and a dash for an empty value. A text that
+     * starts with the prefix of bytes is itself written as bytes, so different values never look the same.
+     */
+    public static String cell(Value value) {
+        boolean looksLikeBytes = value instanceof Value.Text(var string) && string.startsWith(BASE64_MARK);
+        String text = looksLikeBytes ? base64(value.bytes()) : of(value);
+        return text.isEmpty() ? "-" : escaped(text, false);
+    }
+
+    /** Escapes control characters, which a terminal could interpret. */
+    public static String escaped(String text, boolean keepLines) {
+        StringBuilder out = new StringBuilder(text.length());
+        for (int i = 0; i < text.length(); i++) {
+            char each = text.charAt(i);
+            boolean harmless = keepLines && (each == '\n' || each == '\t');
+            if (harmless || !Character.isISOControl(each)) {
+                out.append(each);
+            } else {
+                out.append(
+                        switch (each) {
+                            case '\n' -> "\\n";
+                            case '\r' -> "\\r";
+                            case '\t' -> "\\t";
+                            default -> String.format(Locale.ROOT, "\\x%02x", (int) each);
+                        });
+            }
+        }
+        return out.toString();
+    }
+
+    private static String fraction(double number) {
+        return number == Math.rint(number) && Math.abs(number) < 1e15
+                ? Long.toString((long) number)
+                : Double.toString(number);
+    }
+}

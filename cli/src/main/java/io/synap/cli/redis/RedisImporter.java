@@ -1,0 +1,234 @@
+package io.synap.cli.redis;
+
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.ProgressBar;
+import io.synap.cli.redis.RedisNodeConnections.Node;
+import io.synap.client.error.SynapClientException;
+import io.synap.protocol.rdb.RdbValueElement;
+import io.synap.protocol.rdb.DumpPayloadWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Writes keys to the server in batches, counts the results, and saves the state. Confined to one run. */
+final class RedisImporter {
+
+    private static final int BATCH_KEYS_MAX = 1000;
+    private static final long BATCH_BYTES = 2 << 20;
+    private static final long SAVE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** A key that was sent in one command, whose reply is outstanding. */
+    private record Sent(ImportedKey key, Node node, List<RdbValueElement> items) {}
+
+    private final ImportTarget target;
+    private final ImportCheckpoint state;
+    private final Path stateFile;
+    private final CliOutput output;
+    private final ProgressBar progress;
+    private final List<Sent> batch = new ArrayList<>();
+    private long batchBytes;
+
+    /** The time of the next save. The first one follows the first batch. */
+    private long saveAt = System.nanoTime();
+
+    private long savedKeys;
+
+    RedisImporter(ImportTarget target, ImportCheckpoint state, Path stateFile, CliOutput output, ProgressBar progress) {
+        this.target = target;
+        this.state = state;
+        this.stateFile = stateFile;
+        this.output = output;
+        this.progress = progress;
+        savedKeys = state.imported;
+    }
+
+    void note(String text) {
+        output.note(text);
+    }
+
+    /** Everything before a position has been passed to this importer, and nothing after it. */
+    void reached(Supplier<String> position) {
+        if (state.imported > savedKeys && System.nanoTime() - saveAt >= 0) {
+            if (finish()) {
+                state.position = position.get();
+                state.save(stateFile);
+            }
+            savedKeys = state.imported;
+            saveAt = System.nanoTime() + SAVE_NANOS;
+        }
+    }
+
+    /** Waits until the server has everything. Returns whether it has it on its disk. */
+    boolean finish() {
+        flush();
+        return target.sync();
+    }
+
+    void library(byte[] code) {
+        flush();
+        String obstacle = target.obstacle(List.of(code));
+        try {
+            if (obstacle.isEmpty()) {
+                target.load(code);
+                state.libraries++;
+                return;
+            }
+        } catch (SynapClientException failure) {
+            obstacle = ImportTarget.refusal(failure);
+        }
+        state.skip(
+                obstacle,
+                new String(code, StandardCharsets.UTF_8).lines().findFirst().orElse(""));
+    }
+
+    /** @param value passes the items of the key to its argument */
+    void key(ImportedKey key, Consumer<Consumer<RdbValueElement>> value) {
+        Copy copy = new Copy(key);
+        value.accept(copy::add);
+        copy.end();
+        state.read++;
+        progress.advance(1);
+    }
+
+    /** Collects the items of a key, and starts to send them in pieces when they become too many. */
+    private final class Copy {
+        private final ImportedKey key;
+        private final long now = System.currentTimeMillis();
+        private final List<RdbValueElement> items = new ArrayList<>();
+        private long bytes;
+        private String obstacle = "";
+        private @Nullable LargeKeyImport large;
+
+        Copy(ImportedKey key) {
+            this.key = key;
+        }
+
+        private boolean isOver(long deadline) {
+            return deadline != 0 && deadline <= now;
+        }
+
+        void add(RdbValueElement item) {
+            if (!obstacle.isEmpty()
+                    || isOver(key.deadline())
+                    || (item instanceof RdbValueElement.Field at && isOver(at.deadline()))) {
+                return;
+            }
+            if (item instanceof RdbValueElement.Unsupported(String reason)) {
+                obstacle = reason;
+                return;
+            }
+            items.add(item);
+            bytes += item.bytes();
+            if (bytes > target.pieceBytes() && !(item instanceof RdbValueElement.Text)) {
+                if (large == null) {
+                    flush();
+                    large = new LargeKeyImport(target, key);
+                }
+                obstacle = large.write(items);
+                items.clear();
+                bytes = 0;
+            }
+        }
+
+        void end() {
+            if (large != null) {
+                endLarge(large);
+            } else if (!obstacle.isEmpty()) {
+                state.skip(obstacle, key);
+            } else if (items.isEmpty()) {
+                state.expired++;
+            } else {
+                send(key, items, bytes);
+            }
+        }
+
+        private void endLarge(LargeKeyImport pieces) {
+            obstacle = obstacle.isEmpty() ? pieces.write(items) : obstacle;
+            obstacle = obstacle.isEmpty() ? pieces.complete() : obstacle;
+            pieces.discard();
+            count(key, obstacle);
+            if (obstacle.isEmpty() && pieces.hasLostPending()) {
+                state.skip("the key is imported, but not the pending entries of its removed events", key);
+            }
+        }
+    }
+
+    private void send(ImportedKey key, List<RdbValueElement> items, long bytes) {
+        List<Object> command = command(key, items);
+        String obstacle = target.obstacle(command);
+        if (!obstacle.isEmpty()) {
+            state.skip(obstacle, key);
+            return;
+        }
+        if (!batch.isEmpty() && batch.getLast().key.database() != key.database()) {
+            flush();
+        }
+        try {
+            Node node = target.select(key);
+            node.connection.send(command);
+            batch.add(new Sent(key, node, items));
+            batchBytes += bytes + key.name().length;
+        } catch (SynapClientException failure) {
+            state.skip(ImportTarget.refusal(failure), key);
+        }
+        if (batch.size() == BATCH_KEYS_MAX || batchBytes > BATCH_BYTES) {
+            flush();
+        }
+    }
+
+    private List<Object> command(ImportedKey key, List<RdbValueElement> items) {
+        List<Object> command = new ArrayList<>();
+        if (items.getFirst() instanceof RdbValueElement.Text(byte[] value)) {
+            command.addAll(List.of("SET", key.name(), value));
+            command.addAll(key.deadline() == 0 ? List.of() : List.of("PXAT", key.deadline()));
+            command.addAll(target.replaces() ? List.of() : List.of("NX"));
+        } else {
+            command.addAll(List.of("RESTORE", key.name(), key.deadline(), DumpPayloadWriter.of(items), "ABSTTL"));
+            command.addAll(target.replaces() ? List.of("REPLACE") : List.of());
+        }
+        return command;
+    }
+
+    /** Receives the replies of the batch. A key that exists with the same content counts as imported. */
+    private void flush() {
+        List<Sent> existing = new ArrayList<>();
+        for (Sent sent : batch) {
+            try {
+                if (sent.node.connection.receive().isNull()) {
+                    existing.add(sent);
+                } else {
+                    count(sent.key, "");
+                }
+            } catch (SynapClientException failure) {
+                if (failure.code().equals("BUSYKEY")) {
+                    existing.add(sent);
+                } else {
+                    count(sent.key, ImportTarget.refusal(failure));
+                }
+            }
+        }
+        batch.clear();
+        batchBytes = 0;
+        existing.forEach(sent -> sent.node.connection.send(List.of("DUMP", sent.key.name())));
+        for (Sent sent : existing) {
+            ValueDigest expected = new ValueDigest();
+            sent.items.forEach(expected);
+            count(sent.key, ImportTarget.receivesSame(sent.node, expected) ? "" : ImportTarget.EXISTS);
+        }
+    }
+
+    private void count(ImportedKey key, String obstacle) {
+        if (obstacle.isEmpty()) {
+            state.imported++;
+            state.lastDatabase = key.database();
+            state.lastKey = key.name();
+        } else {
+            state.skip(obstacle, key);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+package io.synap.client.collection;
+
+import io.synap.client.codec.Codec;
+import io.synap.client.codec.Decoding;
+import io.synap.client.transport.Caller;
+import io.synap.client.transport.Command;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** Sends the commands of collections, and encodes and decodes their items. Thread-safe, immutable. */
+record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
+
+    static Arguments key(String key) {
+        return Arguments.none().text("key", Objects.requireNonNull(key, "key"));
+    }
+
+    <T> CompletionStage<T> call(Command command, Arguments arguments, Function<Value, T> reader) {
+        return caller.call(command, arguments, payload -> reader.apply(payload.tree()));
+    }
+
+    <T> CompletionStage<T> call(Command command, Arguments arguments, Duration wait, Function<Value, T> reader) {
+        return caller.call(
+                command, arguments.integer("wait_ms", wait.toMillis()), wait, payload -> reader.apply(payload.tree()));
+    }
+
+    byte[] encode(V item) {
+        return codec.encode(Objects.requireNonNull(item, "item"));
+    }
+
+    List<byte[]> encodeAll(Collection<? extends V> items) {
+        return items.stream().map(this::encode).toList();
+    }
+
+    V decode(Value item) {
+        return Decoding.decode(codec, item.bytes(), () -> "an item");
+    }
+
+    Optional<V> decodeIfAny(Value item) {
+        return item.isNull() ? Optional.empty() : Optional.of(decode(item));
+    }
+
+    List<V> decodeAll(Value items) {
+        return items.elements().stream().map(this::decode).toList();
+    }
+
+    Map<String, V> fields(Value object) {
+        Map<String, V> fields = new LinkedHashMap<>();
+        object.members().forEach((name, value) -> decodeIfAny(value).ifPresent(item -> fields.put(name, item)));
+        return fields;
+    }
+
+    List<Arguments> pairs(Map<String, ? extends V> fields) {
+        return fields.entrySet().stream()
+                .map(each -> Arguments.none().text("field", each.getKey()).bytes("value", encode(each.getValue())))
+                .toList();
+    }
+
+    List<Scored<V>> scored(Value members) {
+        return members.elements().stream()
+                .map(each -> new Scored<>(decode(each.get("member")), score(each.get("score"))))
+                .toList();
+    }
+
+    /** Infinite scores travel as text. */
+    static double score(Value score) {
+        return score instanceof Value.Text
+                ? Double.parseDouble(score.text().replace("inf", "Infinity"))
+                : score.fraction();
+    }
+
+    static OptionalDouble scoreIfAny(Value score) {
+        return score.isNull() ? OptionalDouble.empty() : OptionalDouble.of(score(score));
+    }
+
+    static String text(double score) {
+        return Double.toString(score).replace("Infinity", "inf");
+    }
+}

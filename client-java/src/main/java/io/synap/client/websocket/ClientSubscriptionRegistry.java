@@ -1,0 +1,219 @@
+package io.synap.client.websocket;
+
+import io.synap.client.error.ClientFault;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.transport.Feed;
+import io.synap.client.wire.WireEvent;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The subscriptions of a client. They are opened again on each new connection, several hundred at a time. Thread-safe.
+ *
+ * <p>Each attempt to open a subscription uses a new name, so events and answers of earlier attempts are never confused
+ * with later ones.
+ */
+final class ClientSubscriptionRegistry {
+    /** How many subscriptions may be opening at the same time. */
+    private static final int OPENING_MAX = 256;
+    /** The maximum number of subscriptions; a server's default limit per connection is lower. */
+    private static final int FEEDS_MAX = 100_000;
+
+    private final Outbound outbound;
+    private final long deadlineNanos;
+    private final Set<ResumableSubscription> all = ConcurrentHashMap.newKeySet();
+    private final Map<String, ResumableSubscription> named = new ConcurrentHashMap<>();
+    private final AtomicLong names = new AtomicLong();
+
+    // Guarded by this.
+    private final ArrayDeque<ResumableSubscription> pending = new ArrayDeque<>();
+    private final List<ResumableSubscription> later = new ArrayList<>();
+    private @Nullable Connection connection;
+    private int opening;
+    private boolean pumping;
+    private boolean closed;
+
+    ClientSubscriptionRegistry(Outbound outbound, long deadlineNanos) {
+        this.outbound = outbound;
+        this.deadlineNanos = deadlineNanos;
+    }
+
+    Feed open(Feed.Request request, Feed.Listener listener) {
+        ResumableSubscription feed = new ResumableSubscription(this, outbound, request, listener, deadlineNanos);
+        Optional<SynapClientException> refused;
+        Connection on = null;
+        synchronized (this) {
+            refused = refusal();
+            if (refused.isEmpty()) {
+                on = admit(feed);
+            }
+        }
+        if (on != null) {
+            feed.subscribe(on);
+        } else if (refused.isPresent()) {
+            feed.end(refused);
+        }
+        return feed;
+    }
+
+    private synchronized Optional<SynapClientException> refusal() {
+        if (closed) {
+            return Optional.of(SynapClientException.of(ClientFault.CLIENT_CLOSED));
+        }
+        return all.size() < FEEDS_MAX
+                ? Optional.empty()
+                : Optional.of(SynapClientException.unsent(
+                        ClientFault.TOO_MANY_IN_FLIGHT,
+                        "the client has the maximum of " + FEEDS_MAX + " subscriptions"));
+    }
+
+    /**
+     * The connection, if the subscription can be opened at once on the calling thread. Then commands that this thread
+     * sends later are executed after it.
+     */
+    private synchronized @Nullable Connection admit(ResumableSubscription feed) {
+        all.add(feed);
+        if (connection == null || opening >= OPENING_MAX || !pending.isEmpty()) {
+            pending.add(feed);
+            return null;
+        }
+        opening++;
+        return connection;
+    }
+
+    /**
+     * Opens waiting subscriptions, as many as the limit allows. If another thread is already doing this, it continues
+     * for the caller too.
+     */
+    private void openPending() {
+        synchronized (this) {
+            if (pumping) {
+                return;
+            }
+            pumping = true;
+        }
+        while (true) {
+            ResumableSubscription next;
+            Connection on;
+            synchronized (this) {
+                on = connection;
+                next = on == null || opening >= OPENING_MAX ? null : pending.poll();
+                if (on == null || next == null) {
+                    pumping = false;
+                    return;
+                }
+                opening++;
+            }
+            next.subscribe(on);
+        }
+    }
+
+    /** An attempt to open a subscription has ended, so another one may start. */
+    void opened(Connection on) {
+        synchronized (this) {
+            if (on != connection) {
+                return;
+            }
+            opening--;
+        }
+        openPending();
+    }
+
+    /** Opens the subscription again on this connection after a pause. */
+    synchronized void later(ResumableSubscription feed) {
+        if (connection != null) {
+            later.add(feed);
+        }
+    }
+
+    /** The subscription missed its connection: opens it on the current or the next one. */
+    void reopen(ResumableSubscription feed) {
+        synchronized (this) {
+            if (all.contains(feed)) {
+                pending.add(feed);
+            }
+        }
+        openPending();
+    }
+
+    String name(ResumableSubscription feed) {
+        String name = "c" + names.incrementAndGet();
+        named.put(name, feed);
+        return name;
+    }
+
+    void forget(String name) {
+        named.remove(name);
+    }
+
+    /** Removes the subscription; events that still arrive for it are ignored. */
+    synchronized void remove(ResumableSubscription feed) {
+        all.remove(feed);
+        var _ = pending.remove(feed);
+        var _ = later.remove(feed);
+    }
+
+    void event(WireEvent event) {
+        ResumableSubscription feed = named.get(event.subscription());
+        if (feed != null) {
+            feed.event(event);
+        }
+    }
+
+    /** The connection is lost. */
+    void interrupted() {
+        synchronized (this) {
+            connection = null;
+            opening = 0;
+            later.clear();
+            named.clear();
+            pending.clear();
+            pending.addAll(all);
+        }
+        all.forEach(ResumableSubscription::interrupted);
+    }
+
+    /** There is a new connection. */
+    void connected(Connection next) {
+        synchronized (this) {
+            if (closed) {
+                return;
+            }
+            connection = next;
+            pending.clear();
+            pending.addAll(all);
+        }
+        openPending();
+    }
+
+    void failOverdue(long now) {
+        List<ResumableSubscription> tooLate = new ArrayList<>();
+        synchronized (this) {
+            var _ = later.removeIf(feed -> feed.isDue(now) && pending.add(feed));
+            for (ResumableSubscription each : pending) {
+                if (each.hasWaitedTooLong(now)) {
+                    tooLate.add(each);
+                }
+            }
+        }
+        tooLate.forEach(each -> each.end(Optional.of(outbound.notConnected())));
+        openPending();
+    }
+
+    void close() {
+        List<ResumableSubscription> rest;
+        synchronized (this) {
+            closed = true;
+            connection = null;
+            rest = List.copyOf(all);
+        }
+        rest.forEach(each -> each.end(Optional.of(SynapClientException.of(ClientFault.CLIENT_CLOSED))));
+    }
+}

@@ -1,0 +1,339 @@
+package io.synap.client.websocket;
+
+import io.synap.client.error.ClientFault;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.transport.Call;
+import io.synap.client.transport.Command;
+import io.synap.client.transport.Feed;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.BadFrameException;
+import io.synap.client.wire.Value;
+import io.synap.client.wire.WireEvent;
+import io.synap.client.wire.WireValue;
+import io.synap.protocol.error.ErrorCode;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One subscription. Thread-safe.
+ *
+ * <p>It waits for a connection, is opened, and waits again when the connection is lost. If the server had accepted it
+ * before and now returns a temporary error, it is retried. A permanent error ends it, for example an expired cursor or
+ * a deleted room.
+ */
+final class ResumableSubscription implements Feed {
+    private static final Command CREDIT = Command.once("subscription.credit");
+    private static final Command CLOSE = Command.once("subscription.close");
+    private static final long RETRY_NANOS_MIN = 50_000_000;
+    private static final long RETRY_NANOS_MAX = 5_000_000_000L;
+
+    private enum State {
+        WAITING,
+        OPENING,
+        OPEN,
+        OVER
+    }
+
+    private final ClientSubscriptionRegistry feeds;
+    private final Outbound outbound;
+    private final Request request;
+    private final Command command;
+    private final SerialListener told;
+    private final long deadlineNanos;
+    private final long firstDeadline;
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
+
+    // Guarded by this.
+    private State state = State.WAITING;
+    private @Nullable Connection on;
+    private String name = "";
+    private final SubscriptionResumePosition position;
+    private boolean openedBefore;
+    private long retryNanos = RETRY_NANOS_MIN;
+    private long dueNanos;
+    /** Credit that the server does not know of yet, while another message with credit is being sent. */
+    private long unsentCredit;
+
+    private boolean sendingCredit;
+
+    ResumableSubscription(ClientSubscriptionRegistry feeds, Outbound outbound, Request request, Listener listener, long deadlineNanos) {
+        this.feeds = feeds;
+        this.outbound = outbound;
+        this.request = request;
+        this.command = Command.once(request.command().name());
+        this.told = new SerialListener(listener);
+        this.position = new SubscriptionResumePosition(request.cursor());
+        this.deadlineNanos = deadlineNanos;
+        this.firstDeadline = System.nanoTime() + deadlineNanos;
+    }
+
+    /** Starts to open it. */
+    void subscribe(Connection next) {
+        int credit = told.credit(request.credit());
+        Arguments arguments = request.arguments().copy();
+        String now;
+        synchronized (this) {
+            if (state != State.WAITING) {
+                now = "";
+            } else {
+                state = State.OPENING;
+                on = next;
+                name = feeds.name(this);
+                unsentCredit = 0;
+                sendingCredit = false;
+                now = name;
+                arguments.text("subscription", name).integer("credit", credit);
+                position.addTo(arguments);
+            }
+        }
+        if (now.isEmpty()) {
+            feeds.opened(next);
+            return;
+        }
+        Call<Value> call = call(command, arguments);
+        var _ = call.whenComplete((description, failure) -> {
+            if (failure != null) {
+                refused(next, now, failure);
+            } else if (description instanceof Value.Structure) {
+                opened(next, now, description);
+            } else {
+                refused(next, now, new BadFrameException(command + " received the invalid answer " + description));
+            }
+            feeds.opened(next);
+        });
+        outbound.sendFirst(new OutboundCall(call, next));
+    }
+
+    private Call<Value> call(Command asked, Arguments arguments) {
+        return new Call<>(asked, arguments, WireValue::tree, System.nanoTime() + deadlineNanos);
+    }
+
+    private void opened(Connection where, String as, Value description) {
+        boolean wanted;
+        synchronized (this) {
+            if (on != where || !name.equals(as)) {
+                return;
+            }
+            wanted = state == State.OPENING;
+            if (wanted) {
+                state = State.OPEN;
+                openedBefore = true;
+                retryNanos = RETRY_NANOS_MIN;
+                position.opened(description);
+            }
+        }
+        if (!wanted) {
+            sendClose(where, as);
+            return;
+        }
+        told.opened(description);
+        sendCredit();
+    }
+
+    private void refused(Connection where, String as, Throwable failure) {
+        SynapClientException reason = failure instanceof SynapClientException known
+                ? known
+                : SynapClientException.of(ClientFault.PROTOCOL_BROKEN, String.valueOf(failure.getMessage()), failure);
+        boolean again;
+        boolean missed;
+        synchronized (this) {
+            if (on != where || !name.equals(as)) {
+                return;
+            }
+            if (state == State.OVER) {
+                closed.complete(null);
+                return;
+            }
+            // The loss was reported before this was sent on that connection, or the sender was late.
+            missed = reason.is(ClientFault.CONNECTION_LOST);
+            if (missed) {
+                state = State.WAITING;
+                on = null;
+            }
+            again = openedBefore && isTransient(reason);
+        }
+        if (missed) {
+            feeds.forget(as);
+            feeds.reopen(this);
+        } else if (again) {
+            reopen(where, as);
+        } else {
+            end(Optional.of(reason));
+        }
+    }
+
+    private static boolean isTransient(SynapClientException reason) {
+        return reason.kind() == ErrorCode.Kind.UNAVAILABLE || reason.kind() == ErrorCode.Kind.INDETERMINATE;
+    }
+
+    /** Opens it again on the same connection, after a pause. */
+    private void reopen(Connection where, String as) {
+        boolean wasOpen;
+        synchronized (this) {
+            if (state == State.OVER || on != where || !name.equals(as)) {
+                return;
+            }
+            wasOpen = state == State.OPEN;
+            state = State.WAITING;
+            dueNanos = System.nanoTime() + retryNanos;
+            retryNanos = Math.min(RETRY_NANOS_MAX, 2 * retryNanos);
+        }
+        feeds.forget(as);
+        sendClose(where, as);
+        if (wasOpen) {
+            told.interrupted();
+        }
+        feeds.later(this);
+    }
+
+    synchronized boolean isDue(long now) {
+        return dueNanos - now <= 0;
+    }
+
+    /** Whether it should stop waiting for a connection. Only a subscription that was never open gives up. */
+    synchronized boolean hasWaitedTooLong(long now) {
+        return state == State.WAITING && !openedBefore && firstDeadline - now <= 0;
+    }
+
+    /** The connection is lost. */
+    void interrupted() {
+        boolean wasOpen;
+        synchronized (this) {
+            if (state == State.OVER) {
+                return;
+            }
+            wasOpen = state == State.OPEN;
+            state = State.WAITING;
+            on = null;
+        }
+        if (wasOpen) {
+            told.interrupted();
+        }
+    }
+
+    void event(WireEvent event) {
+        Connection where;
+        synchronized (this) {
+            where = on;
+            if (state != State.OPEN || where == null || !name.equals(event.subscription())) {
+                return;
+            }
+            position.passed(event);
+        }
+        if (!event.type().equals("end")) {
+            told.event(event);
+            return;
+        }
+        SynapClientException reason = SynapClientException.ofServer(
+                event.get("code").text(), event.get("error").text());
+        if (isTransient(reason)) {
+            reopen(where, event.subscription());
+        } else {
+            end(Optional.of(reason));
+        }
+    }
+
+    @Override
+    public void credit(long more) {
+        synchronized (this) {
+            if (state != State.OPEN && state != State.OPENING) {
+                return;
+            }
+            unsentCredit += more;
+        }
+        sendCredit();
+    }
+
+    /** Sends credit to the server, one message at a time. */
+    private void sendCredit() {
+        Connection where;
+        String as;
+        long amount;
+        synchronized (this) {
+            where = on;
+            if (state != State.OPEN || where == null || sendingCredit || unsentCredit == 0) {
+                return;
+            }
+            as = name;
+            amount = unsentCredit;
+            unsentCredit = 0;
+            sendingCredit = true;
+        }
+        Call<Value> call =
+                call(CREDIT, Arguments.none().text("subscription", as).integer("credit", amount));
+        var _ = call.whenComplete((answer, failure) -> credited(where, as, failure));
+        outbound.sendOwn(new OutboundCall(call, where));
+    }
+
+    private void credited(Connection where, String as, @Nullable Throwable failure) {
+        synchronized (this) {
+            if (on != where || !name.equals(as)) {
+                return;
+            }
+            sendingCredit = false;
+        }
+        if (failure instanceof SynapClientException known && known.is(ClientFault.DEADLINE_PASSED)) {
+            // It is unknown how many events the server may send now, so the subscription is opened again.
+            reopen(where, as);
+        } else if (failure == null) {
+            sendCredit();
+        }
+    }
+
+    @Override
+    public CompletionStage<Void> close() {
+        end(Optional.empty());
+        return closed;
+    }
+
+    /** Ends the subscription, and notifies the server if it was opened there. */
+    void end(Optional<SynapClientException> reason) {
+        State was = over();
+        if (was == State.OVER) {
+            return;
+        }
+        told.ended(reason);
+        Connection where;
+        String as;
+        synchronized (this) {
+            where = on;
+            as = name;
+        }
+        if (was == State.OPEN && where != null) {
+            sendClose(where, as);
+        } else if (was != State.OPENING) {
+            closed.complete(null);
+        }
+    }
+
+    /** Marks it as ended; returns its previous state. */
+    private State over() {
+        State was;
+        String as;
+        synchronized (this) {
+            was = state;
+            state = State.OVER;
+            as = name;
+        }
+        feeds.remove(this);
+        feeds.forget(as);
+        return was;
+    }
+
+    private void sendClose(Connection where, String as) {
+        Call<Value> closing = call(CLOSE, Arguments.none().text("subscription", as));
+        // If the server cannot be notified, the closed connection has ended the subscription there.
+        var _ = closing.whenComplete((answer, failure) -> {
+            if (isOver()) {
+                closed.complete(null);
+            }
+        });
+        outbound.sendOwn(new OutboundCall(closing, where));
+    }
+
+    private synchronized boolean isOver() {
+        return state == State.OVER;
+    }
+}

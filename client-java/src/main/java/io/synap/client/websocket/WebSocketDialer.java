@@ -1,0 +1,127 @@
+package io.synap.client.websocket;
+
+import io.synap.client.tls.TlsFiles;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.security.SecureRandom;
+import java.util.StringJoiner;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Opens connections, one at a time. Thread-safe: one thread connects, and others may cancel it. */
+final class WebSocketDialer {
+    private final SecureRandom random = new SecureRandom();
+    private final Connection.Owner owner;
+    private final int inFlightMax;
+    private final long timeoutNanos;
+    private final TlsFiles tls;
+    private final Supplier<String> authorization;
+
+    // Guarded by this.
+    private @Nullable Socket dialing;
+    private long sinceNanos;
+    private boolean late;
+    private boolean closed;
+
+    WebSocketDialer(Connection.Owner owner, int inFlightMax, long timeoutNanos, TlsFiles tls, Supplier<String> authorization) {
+        this.authorization = authorization;
+        this.owner = owner;
+        this.inFlightMax = inFlightMax;
+        this.timeoutNanos = timeoutNanos;
+        this.tls = tls;
+    }
+
+    /**
+     * Connects and performs the handshake, with the first of the host's addresses that works. The addresses are looked
+     * up each time, because they may have changed.
+     *
+     * @throws IOException if it does not succeed
+     */
+    Connection dial(URI endpoint) throws IOException {
+        return dial(endpoint, InetAddress.getAllByName(endpoint.getHost()));
+    }
+
+    Connection dial(URI endpoint, InetAddress... addresses) throws IOException {
+        StringJoiner reasons = new StringJoiner("; ");
+        for (InetAddress address : addresses) {
+            try {
+                return connect(endpoint, address);
+            } catch (IOException failed) {
+                if (addresses.length == 1) {
+                    throw failed;
+                }
+                reasons.add(address.getHostAddress() + ": " + failed.getMessage());
+            }
+        }
+        throw new IOException(reasons.toString());
+    }
+
+    private Connection connect(URI endpoint, InetAddress address) throws IOException {
+        Socket socket = new Socket();
+        begin(socket);
+        boolean done = false;
+        try {
+            // No read timeout on the socket: it would need a second system call for each later read.
+            socket.connect(new InetSocketAddress(address, endpoint.getPort()));
+            socket.setTcpNoDelay(true);
+            Socket secured = endpoint.getScheme().equals("wss")
+                    ? tls.connect(socket, endpoint.getHost(), endpoint.getPort())
+                    : socket;
+            Connection connection = new Connection(owner, inFlightMax, socket, secured, random);
+            connection.performHandshake(endpoint, authorization.get(), random);
+            done = end();
+            if (done) {
+                return connection;
+            }
+            throw new IOException("the socket was closed before the connection was ready");
+        } catch (IOException failed) {
+            throw end() ? failed : new IOException("the handshake timed out", failed);
+        } finally {
+            var _ = end();
+            if (!done) {
+                socket.close();
+            }
+        }
+    }
+
+    private synchronized void begin(Socket socket) throws IOException {
+        if (closed) {
+            throw new IOException("the client is closed");
+        }
+        dialing = socket;
+        sinceNanos = System.nanoTime();
+        late = false;
+    }
+
+    /** From here on the attempt can no longer be cancelled; returns whether it was not cancelled before. */
+    private synchronized boolean end() {
+        dialing = null;
+        return !late;
+    }
+
+    /** Cancels an attempt that takes too long. */
+    synchronized void failOverdue(long now) {
+        if (dialing != null && now - sinceNanos > timeoutNanos) {
+            late = true;
+            abandon(dialing);
+        }
+    }
+
+    synchronized void close() {
+        closed = true;
+        if (dialing != null) {
+            abandon(dialing);
+        }
+    }
+
+    private static void abandon(Socket socket) {
+        try {
+            socket.close();
+        } catch (IOException ignored) {
+            // The socket is no longer needed, even if closing it fails.
+        }
+    }
+}

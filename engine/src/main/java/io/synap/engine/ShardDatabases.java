@@ -1,0 +1,147 @@
+package io.synap.engine;
+
+import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.kv.LruLfuClock;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.KeySpace;
+import io.synap.engine.memory.KeyHash;
+import io.synap.engine.memory.PagePool;
+import io.synap.protocol.state.DigestSample;
+import java.util.Arrays;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys of a shard, by database. Confined to the shard's lock, except the counts.
+ *
+ * <p>A database is made at its first use. That is no change of the state: an empty database equals one that does not exist.
+ */
+public final class ShardDatabases {
+    final LruLfuClock accessClock;
+    private final PagePool pool;
+    private final long hashSeed;
+    private final DataTypeStore.Readiness readiness;
+    /** By number, up to the highest one that is made. It is replaced as a whole. */
+    private volatile @Nullable ShardDatabase[] made = new ShardDatabase[0];
+
+    ShardDatabases(PagePool pool, long hashSeed, LruLfuClock accessClock, DataTypeStore.Readiness readiness) {
+        this.readiness = readiness;
+        this.pool = pool;
+        this.hashSeed = hashSeed;
+        this.accessClock = accessClock;
+    }
+
+    ShardDatabase get(int number) {
+        ShardDatabase present = find(number);
+        if (present == null) {
+            present = new ShardDatabase(new KeySpace(pool, hashSeed, accessClock), readiness);
+            @Nullable ShardDatabase[] next = Arrays.copyOf(made, Math.max(made.length, number + 1));
+            next[number] = present;
+            made = next;
+        }
+        return present;
+    }
+
+    void swap(int one, int other) {
+        @Nullable ShardDatabase[] next = Arrays.copyOf(made, Math.max(made.length, Math.max(one, other) + 1));
+        next[one] = find(other);
+        next[other] = find(one);
+        made = next;
+    }
+
+    /** Null if it was never used. */
+    @Nullable
+    ShardDatabase find(int number) {
+        @Nullable ShardDatabase[] all = made;
+        return number < all.length ? all[number] : null;
+    }
+
+    /** The number of keys in a database, including expired ones that are not removed yet. */
+    public long keyCount(int number) {
+        ShardDatabase database = find(number);
+        return database == null ? 0 : database.keys.keyCount.get();
+    }
+
+    /** The number of keys in a database whose deadline has passed, but which are not removed yet. Needs the shard's lock. */
+    public long expiredKeyCount(int number, long now) {
+        ShardDatabase database = find(number);
+        return database == null ? 0 : database.keys.deadlines.countBelow(now + 1);
+    }
+
+    /** As {@link #keyCount}, without those of {@link #expiredKeyCount}. Needs the shard's lock. */
+    public long liveKeyCount(int number, long now) {
+        return keyCount(number) - expiredKeyCount(number, now);
+    }
+
+    /** The number of keys with a deadline in a database. */
+    public long expiringKeyCount(int number) {
+        ShardDatabase database = find(number);
+        return database == null ? 0 : database.keys.expiringKeyCount.get();
+    }
+
+    long sum(ToLongFunction<KeySpace> count) {
+        long sum = 0;
+        for (ShardDatabase database : made) {
+            sum += database == null ? 0 : count.applyAsLong(database.keys);
+        }
+        return sum;
+    }
+
+    /** The database in which something expires first; the lowest one if several do. */
+    public int dueFirst() {
+        int first = 0;
+        for (int number = 1; number < made.length; number++) {
+            first = nextDeadline(number) < nextDeadline(first) ? number : first;
+        }
+        return first;
+    }
+
+    long nextDeadline(int number) {
+        ShardDatabase database = find(number);
+        return database == null ? Long.MAX_VALUE : database.keys.nextDeadline();
+    }
+
+    /** The database with the best candidate for eviction, see {@link Shard#evictionCandidate}. */
+    int toEvictFrom(EvictionPolicy policy, long random, long spared, long time) {
+        int best = 0;
+        long highest = Long.MIN_VALUE;
+        for (int number = 0; made.length > 1 && number < made.length; number++) {
+            long entry = keyCount(number) == 0 ? 0 : get(number).walk.evictionCandidate(policy, random, spared, time);
+            if (entry != 0) {
+                long rank = policy == EvictionPolicy.VOLATILE_TTL
+                        ? -KeyValueEntry.deadline(entry)
+                        : accessClock.coldness(entry, time);
+                // Databases take turns among equally good candidates.
+                if (rank > highest || (rank == highest && (random >>> number & 1) != 0)) {
+                    best = number;
+                    highest = rank;
+                }
+            }
+        }
+        return best;
+    }
+
+    long digest(DigestSample sample) {
+        long digest = get(0).keys.digest(sample);
+        for (int number = 1; number < made.length; number++) {
+            if (keyCount(number) > 0) {
+                digest = KeyHash.mix(
+                        KeyHash.mix(digest, number), get(number).keys.digest(sample));
+            }
+        }
+        return digest;
+    }
+
+    boolean reclaimMemory() {
+        return sum(keys -> keys.reclaimMemory() ? 1 : 0) > 0;
+    }
+
+    void clear() {
+        for (ShardDatabase database : made) {
+            if (database != null) {
+                database.keys.clear();
+            }
+        }
+    }
+}

@@ -1,0 +1,7 @@
+package io.synap.engine.index;
+
+/** An object whose name never changes. */
+public interface NameTableEntry {
+    /** The array must not be modified. */
+    byte[] name();
+}

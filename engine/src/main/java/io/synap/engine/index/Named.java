@@ -1,7 +1,0 @@
-package io.synap.engine.index;
-
-/** An object whose name never changes. */
-public interface Named {
-    /** The array must not be modified. */
-    byte[] name();
-}

@@ -1,0 +1,237 @@
+package io.synap.engine.kv;
+
+import io.synap.engine.memory.SlabAllocator;
+import io.synap.protocol.memory.RawMemory;
+
+/**
+ * A segment of the index: 1014 slots with linear probing. Stateless flyweight over the segment's
+ * address; confined to its shard's lock.
+ *
+ * <pre>
+ *  0  i32  depth: the number of leading bits that all its hashes share
+ *  4  i32  number of entries
+ *  8  i64  start: its lowest hash
+ * 16  4 × i64  marks of the images that have saved this segment
+ * 64  slots of 8 bytes, 0 when empty:
+ *       bits 63-54  bits 6-15 of the hash, counted from the highest
+ *       bits 53-44  the lowest 10 bits of the hash, which determine the home slot
+ *       bits 43-0   the entry's address / 16
+ * </pre>
+ *
+ * <p>The home slot is calculated from bits stored in the slot, independent of the segment's depth. So deleting,
+ * splitting and merging do not access entries, and the position of a scan stays valid.
+ */
+public final class HashTableSegment {
+    public static final int SLOTS = 1014;
+    public static final int MARKS = 4;
+
+    private static final int BYTES = 8176;
+    private static final int HEADER_BYTES = 64;
+    private static final int MARKS_AT = 16;
+    private static final int ENTRIES_MAX = 882;
+    private static final int SPARSE_BELOW = 160;
+
+    private static final int ADDRESS_BITS = 44;
+    private static final long ADDRESS_MASK = (1L << ADDRESS_BITS) - 1;
+    private static final int HOME_BITS = 10;
+    private static final int HOME_MASK = (1 << HOME_BITS) - 1;
+    private static final int PREFIX_FIRST = 6;
+    private static final int PREFIX_BITS = 10;
+
+    private HashTableSegment() {}
+
+    static long create(SlabAllocator slab, int depth, long start) {
+        long segment = slab.allocate(BYTES);
+        RawMemory.fill(segment, BYTES, (byte) 0);
+        RawMemory.putInt(segment, depth);
+        RawMemory.putLong(segment + 8, start);
+        return segment;
+    }
+
+    static int depth(long segment) {
+        return RawMemory.getInt(segment);
+    }
+
+    static int count(long segment) {
+        return RawMemory.getInt(segment + 4);
+    }
+
+    public static long start(long segment) {
+        return RawMemory.getLong(segment + 8);
+    }
+
+    /** The first hash after this segment; 0 after the last segment. */
+    public static long end(long segment) {
+        int depth = depth(segment);
+        return depth == 0 ? 0 : start(segment) + (1L << (64 - depth));
+    }
+
+    static boolean isFull(long segment) {
+        return count(segment) >= ENTRIES_MAX;
+    }
+
+    static boolean isSparse(long segment) {
+        return count(segment) < SPARSE_BELOW;
+    }
+
+    public static long mark(long segment, int which) {
+        return RawMemory.getLong(segment + MARKS_AT + 8L * which);
+    }
+
+    public static void setMark(long segment, int which, long mark) {
+        RawMemory.putLong(segment + MARKS_AT + 8L * which, mark);
+    }
+
+    static void copyMarks(long source, long target) {
+        RawMemory.copy(source + MARKS_AT, target + MARKS_AT, 8L * MARKS);
+    }
+
+    public static long slot(long segment, int at) {
+        return RawMemory.getLong(address(segment, at));
+    }
+
+    static long slotValue(long hash, long entry) {
+        return tag(hash) | entry >>> 4;
+    }
+
+    /** The entry that a slot refers to. */
+    public static long entry(long slot) {
+        return (slot & ADDRESS_MASK) << 4;
+    }
+
+    /** The position where the search for a slot's key starts. */
+    static int home(long slot) {
+        return ((int) ((slot >>> ADDRESS_BITS) & HOME_MASK) * SLOTS) >>> HOME_BITS;
+    }
+
+    static boolean knowsPrefixBit(int bit) {
+        return bit >= PREFIX_FIRST && bit < PREFIX_FIRST + PREFIX_BITS;
+    }
+
+    static boolean prefixBit(long slot, int bit) {
+        return slot << (bit - PREFIX_FIRST) < 0;
+    }
+
+    static long find(long segment, long hash, long key, int keyLength) {
+        long tag = tag(hash);
+        int at = home(tag);
+        while (true) {
+            long slot = slot(segment, at);
+            if (slot == 0) {
+                return 0;
+            }
+            if ((slot & ~ADDRESS_MASK) == tag && KeyValueEntry.hasKey(entry(slot), key, keyLength)) {
+                return address(segment, at);
+            }
+            at = next(at);
+        }
+    }
+
+    /** The address of the slot where the search for a hash starts. */
+    public static long homeAddress(long segment, long hash) {
+        return address(segment, home(tag(hash)));
+    }
+
+    /** The first entry whose slot matches the bits of a hash, or 0; it is usually the right one. */
+    public static long findTag(long segment, long hash) {
+        long tag = tag(hash);
+        int at = home(tag);
+        while (true) {
+            long slot = slot(segment, at);
+            if (slot == 0) {
+                return 0;
+            }
+            if ((slot & ~ADDRESS_MASK) == tag) {
+                return entry(slot);
+            }
+            at = next(at);
+        }
+    }
+
+    static long findVersion(long segment, long hash, long version) {
+        long tag = tag(hash);
+        int at = home(tag);
+        while (true) {
+            long slot = slot(segment, at);
+            if (slot == 0) {
+                return 0;
+            }
+            if ((slot & ~ADDRESS_MASK) == tag && KeyValueEntry.version(entry(slot)) == version) {
+                return address(segment, at);
+            }
+            at = next(at);
+        }
+    }
+
+    /** The address of the slot with exactly this content, or 0. */
+    static long findSlot(long segment, long wanted) {
+        int at = home(wanted);
+        while (true) {
+            long slot = slot(segment, at);
+            if (slot == wanted) {
+                return address(segment, at);
+            }
+            if (slot == 0) {
+                return 0;
+            }
+            at = next(at);
+        }
+    }
+
+    /** Moves a segment unchanged. */
+    static long moved(SlabAllocator slab, long segment) {
+        long copy = slab.allocate(BYTES);
+        RawMemory.copy(segment, copy, BYTES);
+        return copy;
+    }
+
+    static void insert(long segment, long slot) {
+        int at = home(slot);
+        while (slot(segment, at) != 0) {
+            at = next(at);
+        }
+        RawMemory.putLong(address(segment, at), slot);
+        RawMemory.putInt(segment + 4, count(segment) + 1);
+    }
+
+    static void insertAll(long source, long target) {
+        for (int at = 0; at < SLOTS; at++) {
+            long slot = slot(source, at);
+            if (slot != 0) {
+                insert(target, slot);
+            }
+        }
+    }
+
+    /** Empties a slot, and moves later entries towards their home slots where possible. */
+    static void remove(long segment, long slotAddress) {
+        int hole = (int) ((slotAddress - segment - HEADER_BYTES) >>> 3);
+        int at = next(hole);
+        for (long slot = slot(segment, at); slot != 0; slot = slot(segment, at)) {
+            if (distance(home(slot), at) >= distance(hole, at)) {
+                RawMemory.putLong(address(segment, hole), slot);
+                hole = at;
+            }
+            at = next(at);
+        }
+        RawMemory.putLong(address(segment, hole), 0);
+        RawMemory.putInt(segment + 4, count(segment) - 1);
+    }
+
+    static int next(int at) {
+        return at + 1 == SLOTS ? 0 : at + 1;
+    }
+
+    private static int distance(int from, int to) {
+        return to >= from ? to - from : to - from + SLOTS;
+    }
+
+    private static long tag(long hash) {
+        long prefix = hash << PREFIX_FIRST >>> (64 - PREFIX_BITS);
+        return (prefix << HOME_BITS | (hash & HOME_MASK)) << ADDRESS_BITS;
+    }
+
+    private static long address(long segment, int at) {
+        return segment + HEADER_BYTES + ((long) at << 3);
+    }
+}

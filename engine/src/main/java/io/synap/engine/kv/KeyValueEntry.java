@@ -1,0 +1,252 @@
+package io.synap.engine.kv;
+
+import io.synap.engine.memory.KeyHash;
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.memory.SizeClasses;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.state.DigestSample;
+
+/**
+ * A key with its value, in one block. Stateless flyweight over the entry's address, which is valid only under the
+ * shard's lock and until the shard's next change.
+ *
+ * <pre>
+ *  0  u48  version: the shard's sequence when the key was last changed
+ *  6  u16  key length
+ *  8  u8   flags: 1 deadline, 2 large, bits 2-4 the type, and those of the form of a collection
+ *  9  u24  access statistics, see {@link LruLfuClock}
+ * 12  u32  value length
+ * 16  i64  deadline, only with the flag
+ *     key
+ *     value, or the address of a large value's pieces (i64), see {@link LargeValueAllocator}; or a collection, see {@link CollectionCursor}
+ * </pre>
+ */
+public final class KeyValueEntry {
+    /** Longer values are stored in pieces. */
+    public static final int INLINE_VALUE_BYTES_MAX = 16 << 10;
+
+    /** The approximate size of an entry's slot in the index. */
+    private static final int INDEX_BYTES = 16;
+
+    /** The approximate size of a deadline in the index of deadlines. */
+    private static final int DEADLINE_BYTES = 32;
+
+    private static final int HEADER_BYTES = 16;
+    /** The size of the header before the value, for an entry without key and deadline. */
+    public static final int BARE_HEAD_BYTES = HEADER_BYTES;
+
+    /** The form of a collection: its value has the roots of trees, after the i64 of their logical bytes. */
+    public static final int TREES = 1 << 5;
+    /**
+     * The form of a hash in which fields have deadlines. Its value ends with two i64: the earliest deadline, and when no field is left,
+     * which may be Long.MAX_VALUE.
+     */
+    public static final int TIMED = 1 << 6;
+    /** The form of a small set that has only had integers. */
+    public static final int INTEGERS = 1 << 7;
+
+    public static final int TIMED_BYTES = 2 * Long.BYTES;
+
+    private static final int HAS_DEADLINE = 1;
+    static final int LARGE = 2;
+    private static final int TYPE_SHIFT = 2;
+    private static final int TYPE_MASK = 7 << TYPE_SHIFT;
+    private static final long VERSION_MASK = 0xffff_ffff_ffffL;
+
+    private KeyValueEntry() {}
+
+    public static int keyLength(long entry) {
+        return RawMemory.getUnsignedShort(entry + 6);
+    }
+
+    /** The key's address. */
+    public static long key(long entry) {
+        return entry + HEADER_BYTES + ((flags(entry) & HAS_DEADLINE) != 0 ? 8 : 0);
+    }
+
+    public static ValueType type(long entry) {
+        return ValueType.ofCode((flags(entry) & TYPE_MASK) >>> TYPE_SHIFT);
+    }
+
+    /**
+     * Whether it is no collection. The methods for values are for strings; {@code CollectionCursor} reads a collection.
+     */
+    public static boolean isString(long entry) {
+        return (flags(entry) & TYPE_MASK) == 0;
+    }
+
+    /** The bits of the type and of the form of a collection; 0 for a string. */
+    public static int form(long entry) {
+        return flags(entry) & ~(HAS_DEADLINE | LARGE);
+    }
+
+    /** The bits of a type. */
+    public static int form(ValueType type) {
+        return type.code() << TYPE_SHIFT;
+    }
+
+    /** Whether it has {@link #TREES}, {@link #TIMED} or {@link #INTEGERS}. */
+    public static boolean has(long entry, int form) {
+        return (flags(entry) & form) != 0;
+    }
+
+    /** Only with {@link #TIMED}. */
+    public static long firstFieldDeadline(long entry) {
+        return RawMemory.getLong(value(entry) + valueLength(entry) - TIMED_BYTES);
+    }
+
+    /** Writes the end of a value with {@link #TIMED}, and returns its length. */
+    public static int putTimed(long target, long first, long last) {
+        RawMemory.putLong(target, first);
+        RawMemory.putLong(target + Long.BYTES, last);
+        return TIMED_BYTES;
+    }
+
+    public static int valueLength(long entry) {
+        return RawMemory.getInt(entry + 12);
+    }
+
+    /** The shard's sequence when the key was last changed. */
+    public static long version(long entry) {
+        return RawMemory.getLong(entry) & VERSION_MASK;
+    }
+
+    /** Milliseconds since 1970; 0 if there is none. */
+    public static long deadline(long entry) {
+        return hasDeadline(entry) ? RawMemory.getLong(entry + HEADER_BYTES) : 0;
+    }
+
+    /** Whether the value is stored in pieces. */
+    public static boolean isLarge(long entry) {
+        return (flags(entry) & LARGE) != 0;
+    }
+
+    /** Whether it is a string that is not large. */
+    public static boolean isSmallString(long entry) {
+        return !has(entry, LARGE | TYPE_MASK);
+    }
+
+    /** The address of the value; only if it is not large. */
+    public static long value(long entry) {
+        return key(entry) + keyLength(entry);
+    }
+
+    /** Copies a part of the value, large or not. */
+    public static void copyValue(long entry, int from, int length, long target) {
+        if (isLarge(entry)) {
+            LargeValueAllocator.copy(pieces(entry), from, length, target);
+        } else {
+            RawMemory.copy(value(entry) + from, target, length);
+        }
+    }
+
+    /** The logical size: its blocks and a part of the indexes. */
+    public static long bytes(long entry) {
+        long bytes = bytes(keyLength(entry), hasDeadline(entry), valueLength(entry));
+        return has(entry, TREES | TIMED) ? bytes + collectionBytes(entry) : bytes;
+    }
+
+    private static long collectionBytes(long entry) {
+        return (has(entry, TREES) ? RawMemory.getLong(value(entry)) : 0) + (has(entry, TIMED) ? DEADLINE_BYTES : 0);
+    }
+
+    /** The logical size of an entry with a key and a value of these lengths. */
+    public static long bytes(int keyLength, boolean deadline, int valueLength) {
+        boolean large = valueLength > INLINE_VALUE_BYTES_MAX;
+        return SizeClasses.blockBytes(blockBytes(keyLength, deadline, large ? 8 : valueLength))
+                + INDEX_BYTES
+                + (deadline ? DEADLINE_BYTES : 0)
+                + (large ? LargeValueAllocator.bytes(valueLength) : 0);
+    }
+
+    /** How often it is accessed, from 0 to 255 on a logarithmic scale; only with {@link AccessTracking#LFU}. */
+    public static int accessFrequency(long entry) {
+        return LruLfuClock.counter(access(entry));
+    }
+
+    /** The time since the last access; without {@link AccessTracking#LRU}, since the last write. Not with LFU. */
+    public static long idleMillis(long entry, long now) {
+        return LruLfuClock.idleMillis(access(entry), now);
+    }
+
+    public static boolean hasDeadline(long entry) {
+        return (flags(entry) & HAS_DEADLINE) != 0;
+    }
+
+    /** Whether its deadline has come, or that of all its fields. */
+    public static boolean isExpired(long entry, long now) {
+        return has(entry, HAS_DEADLINE | TIMED)
+                && ((hasDeadline(entry) && RawMemory.getLong(entry + HEADER_BYTES) <= now)
+                        || (has(entry, TIMED) && lastFieldDeadline(entry) <= now));
+    }
+
+    private static long lastFieldDeadline(long entry) {
+        return RawMemory.getLong(value(entry) + valueLength(entry) - Long.BYTES);
+    }
+
+    static boolean hasKey(long entry, long key, int keyLength) {
+        return keyLength(entry) == keyLength && RawMemory.same(key(entry), key, keyLength);
+    }
+
+    public static int access(long entry) {
+        return RawMemory.getInt(entry + 8) >>> 8;
+    }
+
+    public static void setAccess(long entry, int access) {
+        RawMemory.putInt(entry + 8, flags(entry) | access << 8);
+    }
+
+    /** The address of a large value's pieces. */
+    public static long pieces(long entry) {
+        return RawMemory.getLong(value(entry));
+    }
+
+    static void setPieces(long entry, long pieces) {
+        RawMemory.putLong(value(entry), pieces);
+    }
+
+    /** The size of a block with this content; a large value counts as the 8 bytes of its address. */
+    static int blockBytes(int keyLength, boolean deadline, int content) {
+        return HEADER_BYTES + (deadline ? 8 : 0) + keyLength + content;
+    }
+
+    /**
+     * Writes the header of an entry without a key, for a value that is in no table; returns the address for the value,
+     * {@link #BARE_HEAD_BYTES} after the start.
+     */
+    public static long putBare(long target, long version, int valueLength) {
+        putHeader(target, version, 0, 0, 0, valueLength, 0);
+        return target + HEADER_BYTES;
+    }
+
+    /** Writes everything except key and value. */
+    static void putHeader(
+            long entry, long version, int keyLength, long deadline, int form, int valueLength, int access) {
+        int flags = (deadline != 0 ? HAS_DEADLINE : 0) | form;
+        RawMemory.putLong(entry, (version & VERSION_MASK) | (long) keyLength << 48);
+        RawMemory.putInt(entry + 8, flags | access << 8);
+        RawMemory.putInt(entry + 12, valueLength);
+        if (deadline != 0) {
+            RawMemory.putLong(entry + HEADER_BYTES, deadline);
+        }
+    }
+
+    /** A hash of key, value, deadline and version that does not depend on a seed. */
+    static long digest(long entry, DigestSample sample) {
+        long digest = KeyHash.hash(key(entry), keyLength(entry), 0);
+        digest = KeyHash.mix(digest, version(entry));
+        digest = KeyHash.mix(digest, deadline(entry));
+        digest = isString(entry) ? digest : KeyHash.mix(digest, form(entry));
+        if (has(entry, TREES)) {
+            return CollectionCursor.digest(entry, digest, sample);
+        }
+        return isLarge(entry)
+                ? LargeValueAllocator.digest(pieces(entry), digest, sample)
+                : KeyHash.mix(digest, KeyHash.hash(value(entry), valueLength(entry), 0));
+    }
+
+    private static int flags(long entry) {
+        return RawMemory.getUnsignedByte(entry + 8);
+    }
+}

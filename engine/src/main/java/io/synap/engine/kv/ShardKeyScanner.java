@@ -1,0 +1,166 @@
+package io.synap.engine.kv;
+
+import io.synap.engine.index.OrderedIndex;
+import io.synap.engine.memory.KeyHash;
+
+/**
+ * Visits a shard's keys: scans, random samples, candidates for eviction. Confined to its shard's lock.
+ *
+ * <p>A scan visits the hashes in the order of segments and, within a segment, of home slots. Its cursor contains the
+ * segment's start, its depth at that time, and the home slots already visited. A scan pauses only after an empty slot,
+ * where every entry with an earlier home slot has been visited. Entries keep their home slot when segments split, so
+ * the scan continues in a split segment from the same home slot; a merged segment is scanned again completely. So every
+ * entry that exists during the whole scan is visited at least once.
+ *
+ * <pre>
+ * cursor: bits 0-9 home slot, bits 10-14 depth, bits 15-42 highest bits of the position
+ * </pre>
+ */
+public final class ShardKeyScanner {
+    private static final int HOME_BITS = 10;
+    private static final int DEPTH_BITS = 5;
+    private static final int SLOTS_PER_CALL_MIN = 64;
+    private static final int SLOTS_PER_ITEM = 8;
+    private static final int RANDOM_SLOTS_MAX = 1 << 16;
+    private static final int SAMPLES = 8;
+    private static final int SAMPLES_IN_A_ROW = 4;
+
+    private final KeySpace keys;
+    private final OrderedIndex.Item next = new OrderedIndex.Item();
+
+    public ShardKeyScanner(KeySpace keys) {
+        this.keys = keys;
+    }
+
+    public long scan(long cursor, int countHint, long time, EntryVisitor visitor) {
+        long position = cursor >>> (HOME_BITS + DEPTH_BITS) << (64 - KeyHashTable.DEPTH_MAX);
+        int depth = (int) ((cursor >>> HOME_BITS) & ((1 << DEPTH_BITS) - 1));
+        int from = (int) (cursor & ((1 << HOME_BITS) - 1));
+        long slotsLeft = Math.max(SLOTS_PER_CALL_MIN, (long) countHint * SLOTS_PER_ITEM);
+        int itemsLeft = Math.max(1, countHint);
+        while (true) {
+            long segment = keys.table.segment(position);
+            if (HashTableSegment.depth(segment) < depth) {
+                from = 0;
+            }
+            depth = HashTableSegment.depth(segment);
+            for (int at = from; at < HashTableSegment.SLOTS; at++) {
+                long slot = HashTableSegment.slot(segment, at);
+                slotsLeft--;
+                if (slot == 0 && (itemsLeft <= 0 || slotsLeft <= 0) && at + 1 < HashTableSegment.SLOTS) {
+                    return cursor(HashTableSegment.start(segment), depth, at + 1);
+                }
+                if (slot != 0 && HashTableSegment.home(slot) <= at && visit(slot, time, visitor)) {
+                    itemsLeft--;
+                }
+            }
+            visitWrapped(segment, time, visitor);
+            position = HashTableSegment.end(segment);
+            from = 0;
+            if (position == 0) {
+                return 0;
+            }
+            if (itemsLeft <= 0 || slotsLeft <= 0) {
+                return cursor(position, HashTableSegment.depth(keys.table.segment(position)), 0);
+            }
+        }
+    }
+
+    /** Visits entries whose home slot is near the segment's end but that are stored at its start. */
+    private static void visitWrapped(long segment, long time, EntryVisitor visitor) {
+        for (int at = 0; at < HashTableSegment.SLOTS; at++) {
+            long slot = HashTableSegment.slot(segment, at);
+            if (slot == 0) {
+                return;
+            }
+            if (HashTableSegment.home(slot) > at) {
+                var _ = visit(slot, time, visitor);
+            }
+        }
+    }
+
+    private static boolean visit(long slot, long time, EntryVisitor visitor) {
+        long entry = HashTableSegment.entry(slot);
+        if (KeyValueEntry.isExpired(entry, time)) {
+            return false;
+        }
+        visitor.entry(entry);
+        return true;
+    }
+
+    private static long cursor(long position, int depth, int home) {
+        return position >>> (64 - KeyHashTable.DEPTH_MAX) << (HOME_BITS + DEPTH_BITS) | (long) depth << HOME_BITS | home;
+    }
+
+    /** A random entry that is not expired, or 0 if none is found after a limited search. */
+    public long random(long random, long time) {
+        return random(random, 0, time);
+    }
+
+    private long random(long random, long spared, long time) {
+        if (keys.keyCount.get() == 0) {
+            return 0;
+        }
+        long position = KeyHash.mix(random, 0);
+        int at = firstSlot(random);
+        long segment = keys.table.segment(position);
+        for (int i = 0; i < RANDOM_SLOTS_MAX; i++) {
+            long slot = HashTableSegment.slot(segment, at);
+            if (slot != 0 && HashTableSegment.entry(slot) != spared && !KeyValueEntry.isExpired(HashTableSegment.entry(slot), time)) {
+                return HashTableSegment.entry(slot);
+            }
+            at = HashTableSegment.next(at);
+            if (at == 0) {
+                segment = keys.table.segment(HashTableSegment.end(segment));
+            }
+        }
+        return 0;
+    }
+
+    public long evictionCandidate(EvictionPolicy policy, long random, long spared, long time) {
+        return switch (policy) {
+            case NOEVICTION -> 0;
+            case ALLKEYS_LRU, ALLKEYS_LFU -> coldest(random, spared, time);
+            case VOLATILE_TTL -> soonest(spared);
+        };
+    }
+
+    private long coldest(long random, long spared, long time) {
+        long coldest = 0;
+        long coldness = -1;
+        long seed = random;
+        for (int i = 0; i < SAMPLES; i += SAMPLES_IN_A_ROW) {
+            seed = KeyHash.mix(seed, i);
+            long segment = keys.table.segment(seed);
+            int at = firstSlot(seed);
+            int found = 0;
+            for (int n = 0; n < HashTableSegment.SLOTS && found < SAMPLES_IN_A_ROW; n++) {
+                long slot = HashTableSegment.slot(segment, at);
+                at = HashTableSegment.next(at);
+                if (slot == 0 || HashTableSegment.entry(slot) == spared || KeyValueEntry.isExpired(HashTableSegment.entry(slot), time)) {
+                    continue;
+                }
+                found++;
+                long entry = HashTableSegment.entry(slot);
+                long that = keys.accessClock.coldness(entry, time);
+                if (that > coldness) {
+                    coldness = that;
+                    coldest = entry;
+                }
+            }
+        }
+        return coldest != 0 ? coldest : random(random, spared, time);
+    }
+
+    private long soonest(long spared) {
+        boolean found = keys.deadlines.seek(0, 0, next);
+        if (found && spared != 0 && next.minor == KeyValueEntry.version(spared)) {
+            found = keys.deadlines.seek(next.major, next.minor + 1, next);
+        }
+        return found ? KeySpace.entryAt(keys.table.slotOfVersion(next.payload, next.minor)) : 0;
+    }
+
+    private static int firstSlot(long random) {
+        return (int) Long.remainderUnsigned(KeyHash.mix(random, 1), HashTableSegment.SLOTS);
+    }
+}

@@ -1,0 +1,62 @@
+package io.synap.engine.kv;
+
+/**
+ * Describes a new value: the start of an entry's current value, then zeros, overwritten by new bytes. Confined to its
+ * shard's lock, which reuses it.
+ *
+ * <p>SET has no base. APPEND puts new bytes after the base, SET_RANGE puts them over it, EXPIRE has no new bytes.
+ */
+public final class ValuePatch {
+    /** The entry whose current value is the base, or 0. */
+    long base;
+    /** The offset for the new bytes. */
+    int at;
+    /** The address of the new bytes. */
+    long source;
+
+    int length;
+    /** See {@link KeyValueEntry#form(long)}. */
+    int form;
+    /** Whether it has the trees of the present entry, which were changed after {@link KeySpace#beforeTreesChange}. */
+    boolean changedInPlace;
+
+    /** A collection. Its trees, if it has any, pass to the entry. */
+    public ValuePatch collection(int newForm, long newSource, int newLength, boolean inPlace) {
+        replacing(newSource, newLength);
+        form = newForm;
+        changedInPlace = inPlace;
+        return this;
+    }
+
+    public ValuePatch replacing(long newSource, int newLength) {
+        return patching(0, 0, newSource, newLength);
+    }
+
+    ValuePatch keeping(long entry) {
+        return patching(entry, 0, 0, 0);
+    }
+
+    ValuePatch patching(long entry, int newAt, long newSource, int newLength) {
+        base = entry;
+        at = newAt;
+        source = newSource;
+        length = newLength;
+        form = entry == 0 ? 0 : KeyValueEntry.form(entry);
+        changedInPlace = false;
+        return this;
+    }
+
+    /** The length of the base, which is always used completely. */
+    int baseLength() {
+        return base == 0 ? 0 : KeyValueEntry.valueLength(base);
+    }
+
+    /** Whether it is an unchanged large value whose pieces can be reused. */
+    boolean keepsLarge() {
+        return base != 0 && length == 0 && KeyValueEntry.isLarge(base);
+    }
+
+    int total() {
+        return Math.max(baseLength(), at + length);
+    }
+}

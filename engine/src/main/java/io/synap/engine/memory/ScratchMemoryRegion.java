@@ -1,0 +1,32 @@
+package io.synap.engine.memory;
+
+/** A separate range of memory outside the pool, for temporary use. Confined to its owner. */
+public final class ScratchMemoryRegion implements AutoCloseable {
+    private final long address;
+    private final long bytes;
+
+    private ScratchMemoryRegion(long address, long bytes) {
+        this.address = address;
+        this.bytes = bytes;
+    }
+
+    /** Maps at least this many bytes. */
+    public static ScratchMemoryRegion map(long bytes) {
+        long whole = (bytes + PagePool.PAGE_BYTES - 1) & -PagePool.PAGE_BYTES;
+        return new ScratchMemoryRegion(NativeMemory.map(whole, PagePool.PAGE_BYTES), whole);
+    }
+
+    public long address() {
+        return address;
+    }
+
+    /** The size in bytes. */
+    public long bytes() {
+        return bytes;
+    }
+
+    @Override
+    public void close() {
+        NativeMemory.unmap(address, bytes);
+    }
+}

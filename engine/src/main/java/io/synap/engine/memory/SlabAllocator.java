@@ -1,0 +1,279 @@
+package io.synap.engine.memory;
+
+import io.synap.protocol.memory.RawMemory;
+
+/**
+ * Allocates blocks of a few sizes in pages of the pool. Confined to its shard's lock.
+ *
+ * <p>A page contains blocks of one size. Its first 64 bytes contain this size, the number of used blocks, the free
+ * blocks, and links to other pages of the same kind. So a block's page is found by masking its address. A page without
+ * used blocks is returned to the pool at once. The sizes and addresses of blocks are multiples of 16 bytes.
+ *
+ * <p>A page that is less than half full is sparse. It gets new blocks only if no other page has space. If many pages
+ * are sparse, {@link #empty} moves the blocks of one after another to other pages.
+ *
+ * <pre>
+ *  0  i32  size class
+ *  4  i32  number of used blocks
+ *  8  i64  the first free block, 0 for none; each free block starts with the address of the next one
+ * 16  i32  offset of the first block that was never used
+ * 20  i32  the list that contains the page
+ * 24  i64  next page in the list
+ * 32  i64  previous page
+ * </pre>
+ */
+public final class SlabAllocator {
+    /** The owner, which knows the content of the blocks. */
+    @FunctionalInterface
+    public interface BlockOwner {
+        /**
+         * Moves the content of a block to a new one and frees the old one; does nothing if the block is free. The first
+         * eight bytes of a free block are an address or 0.
+         */
+        void move(long block);
+    }
+
+    private static final int USED = 4;
+    private static final int FREE = 8;
+    private static final int FRESH = 16;
+    private static final int LIST = 20;
+    private static final int NEXT = 24;
+    private static final int PREVIOUS = 32;
+
+    /** The kinds of lists; each size class has one list of each kind. */
+    private static final int OPEN = 0;
+
+    private static final int FULL = SizeClasses.COUNT;
+    private static final int SPARSE = 2 * SizeClasses.COUNT;
+    private static final int EMPTYING = 3 * SizeClasses.COUNT;
+
+    /** Pages are emptied when at least one in this many is sparse. */
+    private static final int SPARSE_ONE_IN = 8;
+    /** How many sparse pages are compared to find the one with the fewest used blocks. */
+    private static final int SPARSE_COMPARED_MAX = 8;
+
+    private static final int SLICE_BLOCKS_MAX = 16;
+    private static final int SLICE_BYTES_MAX = 1 << 14;
+
+    private final PagePool pool;
+    /** The first page of each list. */
+    private long[] lists = new long[4 * SizeClasses.COUNT];
+
+    private int[] pagesOfClass = new int[SizeClasses.COUNT];
+    private int[] sparseOfClass = new int[SizeClasses.COUNT];
+    private long pages;
+    /** The page that is being emptied, and the offset of its next block to check. */
+    private long emptying;
+
+    private int emptyingAt;
+
+    public SlabAllocator(PagePool pool) {
+        this.pool = pool;
+    }
+
+    /** The physical bytes that this slab has allocated from the pool. */
+    public long pageBytes() {
+        return pages * PagePool.PAGE_BYTES;
+    }
+
+    /** Allocates a block of at least this size, at most {@link SizeClasses#BLOCK_BYTES_MAX}. */
+    public long allocate(int bytes) {
+        int sizeClass = SizeClasses.classOf(bytes);
+        long page = lists[OPEN + sizeClass];
+        if (page == 0) {
+            page = openPage(sizeClass);
+        }
+        long block = RawMemory.getLong(page + FREE);
+        if (block != 0) {
+            RawMemory.putLong(page + FREE, RawMemory.getLong(block));
+        } else {
+            int fresh = RawMemory.getInt(page + FRESH);
+            RawMemory.putInt(page + FRESH, fresh + SizeClasses.bytesOf(sizeClass));
+            block = page + fresh;
+        }
+        int used = RawMemory.getInt(page + USED) + 1;
+        RawMemory.putInt(page + USED, used);
+        if (used == SizeClasses.blocksOf(sizeClass)) {
+            move(page, FULL + sizeClass);
+        }
+        return block;
+    }
+
+    public void free(long block) {
+        long page = block & -PagePool.PAGE_BYTES;
+        int sizeClass = RawMemory.getInt(page);
+        int blocks = SizeClasses.blocksOf(sizeClass);
+        int used = RawMemory.getInt(page + USED) - 1;
+        RawMemory.putLong(block, RawMemory.getLong(page + FREE));
+        RawMemory.putLong(page + FREE, block);
+        RawMemory.putInt(page + USED, used);
+        if (used == 0) {
+            unlink(page);
+            dropPage(page, sizeClass);
+        } else if (used + 1 == blocks) {
+            move(page, OPEN + sizeClass);
+        } else if (2 * used < blocks && 2 * (used + 1) >= blocks) {
+            move(page, SPARSE + sizeClass);
+        }
+    }
+
+    /** Whether a block for this many bytes would have the same size as this used block. */
+    public static boolean fits(long block, int bytes) {
+        return SizeClasses.classOf(bytes) == RawMemory.getInt(block & -PagePool.PAGE_BYTES);
+    }
+
+    /** Whether a used block should be moved, by an owner that cannot be a {@link BlockOwner}. */
+    public static boolean isInSparsePage(long block) {
+        return isSparse(RawMemory.getInt((block & -PagePool.PAGE_BYTES) + LIST));
+    }
+
+    /**
+     * Moves a few blocks out of sparse pages if there are many. Every used block must belong to the owner. False if
+     * there was nothing to do.
+     */
+    public boolean empty(BlockOwner blockOwner) {
+        if (emptying == 0) {
+            beginEmptying();
+        }
+        if (emptying == 0) {
+            return false;
+        }
+        int blockBytes = SizeClasses.bytesOf(RawMemory.getInt(emptying));
+        int most = Math.max(1, Math.min(SLICE_BLOCKS_MAX, SLICE_BYTES_MAX / blockBytes));
+        for (int i = 0; i < most && emptying != 0; i++) {
+            if (emptyingAt == RawMemory.getInt(emptying + FRESH)) {
+                throw new IllegalStateException("a page has used blocks without an owner");
+            }
+            long block = emptying + emptyingAt;
+            emptyingAt += blockBytes;
+            blockOwner.move(block);
+        }
+        return true;
+    }
+
+    /** Moves all blocks to a separate slab, where they are freed later; this slab is empty then. */
+    public SlabAllocator takeAll() {
+        SlabAllocator taken = new SlabAllocator(pool);
+        taken.lists = lists;
+        taken.pagesOfClass = pagesOfClass;
+        taken.sparseOfClass = sparseOfClass;
+        taken.pages = pages;
+        lists = new long[4 * SizeClasses.COUNT];
+        pagesOfClass = new int[SizeClasses.COUNT];
+        sparseOfClass = new int[SizeClasses.COUNT];
+        pages = 0;
+        emptying = 0;
+        return taken;
+    }
+
+    /** Frees at most this many pages with all their blocks; returns how many. */
+    public int freePages(int most) {
+        int freed = 0;
+        for (int list = 0; list < lists.length; list++) {
+            while (lists[list] != 0 && freed < most) {
+                long page = lists[list];
+                unlink(page);
+                dropPage(page, RawMemory.getInt(page));
+                freed++;
+            }
+        }
+        return freed;
+    }
+
+    private void beginEmptying() {
+        for (int sizeClass = 0; sizeClass < SizeClasses.COUNT; sizeClass++) {
+            int sparse = sparseOfClass[sizeClass];
+            if (sparse > 1 && sparse * SPARSE_ONE_IN >= pagesOfClass[sizeClass]) {
+                emptying = emptiest(lists[SPARSE + sizeClass]);
+                emptyingAt = SizeClasses.HEADER_BYTES;
+                move(emptying, EMPTYING + sizeClass);
+                return;
+            }
+        }
+    }
+
+    private static long emptiest(long first) {
+        long emptiest = first;
+        long page = first;
+        for (int i = 0; i < SPARSE_COMPARED_MAX && page != 0; i++) {
+            if (RawMemory.getInt(page + USED) < RawMemory.getInt(emptiest + USED)) {
+                emptiest = page;
+            }
+            page = RawMemory.getLong(page + NEXT);
+        }
+        return emptiest;
+    }
+
+    /** Returns a sparse page, or else a new one. */
+    private long openPage(int sizeClass) {
+        long page = lists[SPARSE + sizeClass];
+        if (page == 0) {
+            return addPage(sizeClass);
+        }
+        move(page, OPEN + sizeClass);
+        return page;
+    }
+
+    private long addPage(int sizeClass) {
+        int count = SizeClasses.pagesOf(sizeClass);
+        long page = pool.allocate(count);
+        pages += count;
+        pagesOfClass[sizeClass]++;
+        RawMemory.putInt(page, sizeClass);
+        RawMemory.putInt(page + USED, 0);
+        RawMemory.putLong(page + FREE, 0);
+        RawMemory.putInt(page + FRESH, SizeClasses.HEADER_BYTES);
+        link(page, OPEN + sizeClass);
+        return page;
+    }
+
+    private void dropPage(long page, int sizeClass) {
+        if (page == emptying) {
+            emptying = 0;
+        }
+        int count = SizeClasses.pagesOf(sizeClass);
+        pages -= count;
+        pagesOfClass[sizeClass]--;
+        pool.free(page, count);
+    }
+
+    private void move(long page, int list) {
+        unlink(page);
+        link(page, list);
+    }
+
+    private void link(long page, int list) {
+        if (isSparse(list)) {
+            sparseOfClass[list - SPARSE]++;
+        }
+        long next = lists[list];
+        RawMemory.putInt(page + LIST, list);
+        RawMemory.putLong(page + NEXT, next);
+        RawMemory.putLong(page + PREVIOUS, 0);
+        if (next != 0) {
+            RawMemory.putLong(next + PREVIOUS, page);
+        }
+        lists[list] = page;
+    }
+
+    private void unlink(long page) {
+        int list = RawMemory.getInt(page + LIST);
+        if (isSparse(list)) {
+            sparseOfClass[list - SPARSE]--;
+        }
+        long next = RawMemory.getLong(page + NEXT);
+        long previous = RawMemory.getLong(page + PREVIOUS);
+        if (next != 0) {
+            RawMemory.putLong(next + PREVIOUS, previous);
+        }
+        if (previous == 0) {
+            lists[list] = next;
+        } else {
+            RawMemory.putLong(previous + NEXT, next);
+        }
+    }
+
+    private static boolean isSparse(int list) {
+        return list >= SPARSE && list < EMPTYING;
+    }
+}

@@ -1,0 +1,134 @@
+package io.synap.engine.queue;
+
+import io.synap.engine.retry.ErrorTextTruncator;
+import io.synap.protocol.memory.RawMemory;
+
+/**
+ * The history of a message: a section of its block. Stateless flyweight over the section's address.
+ *
+ * <pre>
+ *  0  u8   reason of the last death, 0 for none
+ *  1  u8   number of events
+ *  2  u16  error length
+ *  4  i32  number of deaths
+ *  8  i64  time of the first death, milliseconds since 1970
+ * 16  i64  time of the last death
+ * 24  i32  the redrive job that published it last, 0 for none
+ * 28  the last eight events: i64 time, i32 delivery number, u8 {@link DeliveryHistoryEvent#code}
+ *     the last error
+ * </pre>
+ */
+final class DeliveryHistory {
+    static final int HEADER_BYTES = 28;
+    static final int EVENT_BYTES = 13;
+    static final int EVENTS_MAX = 8;
+    static final int BYTES_MAX = HEADER_BYTES + EVENTS_MAX * EVENT_BYTES + ErrorTextTruncator.BYTES_MAX;
+
+    private DeliveryHistory() {}
+
+    static int reason(long history) {
+        return RawMemory.getUnsignedByte(history);
+    }
+
+    static int deaths(long history) {
+        return RawMemory.getInt(history + 4);
+    }
+
+    static long firstDied(long history) {
+        return RawMemory.getLong(history + 8);
+    }
+
+    static long lastDied(long history) {
+        return RawMemory.getLong(history + 16);
+    }
+
+    /** The redrive job that published it last; 0 for none. */
+    static int job(long history) {
+        return RawMemory.getInt(history + 24);
+    }
+
+    static void setJob(long history, int job) {
+        RawMemory.putInt(history + 24, job);
+    }
+
+    static int events(long history) {
+        return RawMemory.getUnsignedByte(history + 1);
+    }
+
+    static long error(long history) {
+        return history + HEADER_BYTES + (long) events(history) * EVENT_BYTES;
+    }
+
+    static int errorLength(long history) {
+        return RawMemory.getUnsignedShort(history + 2);
+    }
+
+    static int bytes(long history) {
+        return HEADER_BYTES + events(history) * EVENT_BYTES + errorLength(history);
+    }
+
+    static void visit(long history, QueueMessageBlock.HistoryVisitor visitor) {
+        for (int i = 0; i < events(history); i++) {
+            long event = history + HEADER_BYTES + (long) i * EVENT_BYTES;
+            visitor.event(
+                    DeliveryHistoryEvent.ofCode(RawMemory.getUnsignedByte(event + 12)),
+                    RawMemory.getLong(event),
+                    RawMemory.getInt(event + 8));
+        }
+    }
+
+    /** How many of the last events are of this kind, without another in between. */
+    static int inARow(long history, DeliveryHistoryEvent event) {
+        int count = 0;
+        long last = history + HEADER_BYTES + (long) (events(history) - 1) * EVENT_BYTES;
+        while (count < events(history)
+                && RawMemory.getUnsignedByte(last - (long) count * EVENT_BYTES + 12) == event.code()) {
+            count++;
+        }
+        return count;
+    }
+
+    /** Initialises an empty history. */
+    static void clear(long history) {
+        RawMemory.fill(history, HEADER_BYTES, (byte) 0);
+    }
+
+    /** Adds an event; if there are eight already, the oldest is removed. The section must have capacity for it. */
+    static void add(long history, DeliveryHistoryEvent event, long now, int deliveryNumber) {
+        int events = events(history);
+        long first = history + HEADER_BYTES;
+        if (events == EVENTS_MAX) {
+            RawMemory.copy(first + EVENT_BYTES, first, (long) (EVENTS_MAX - 1) * EVENT_BYTES);
+            events--;
+        } else {
+            long error = error(history);
+            RawMemory.copy(error, error + EVENT_BYTES, errorLength(history));
+        }
+        long at = first + (long) events * EVENT_BYTES;
+        RawMemory.putLong(at, now);
+        RawMemory.putInt(at + 8, deliveryNumber);
+        RawMemory.putByte(at + 12, (byte) event.code());
+        RawMemory.putByte(history + 1, (byte) (events + 1));
+    }
+
+    /** Removes the error. */
+    static void forgetError(long history) {
+        RawMemory.putShort(history + 2, (short) 0);
+    }
+
+    /** Replaces the error. The section must have capacity for it. */
+    static void putError(long history, long error, int length) {
+        RawMemory.putShort(history + 2, (short) length);
+        RawMemory.copy(error, error(history), length);
+    }
+
+    static void putDeath(long history, int reason, long now) {
+        int deaths = deaths(history) + 1;
+        RawMemory.putByte(history, (byte) reason);
+        RawMemory.putInt(history + 4, deaths);
+        if (deaths == 1) {
+            RawMemory.putLong(history + 8, now);
+        }
+        RawMemory.putLong(history + 16, now);
+    }
+}

@@ -1,0 +1,55 @@
+package io.synap.engine.queue;
+
+import io.synap.engine.family.SingleWriterCounter;
+import io.synap.engine.index.OrderedIndex;
+import io.synap.engine.index.PagedIndex;
+
+/** The logical bytes of one part of a queue, which are also added to a total. Confined to its shard's lock. */
+final class QueueByteCounter {
+    private static final int PAGE_BYTES = PagedIndex.pageBytes(PagedIndex.PAGE_SLOTS);
+
+    private final SingleWriterCounter sum;
+    private long bytes;
+
+    QueueByteCounter(SingleWriterCounter sum) {
+        this.sum = sum;
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    void add(long delta) {
+        bytes += delta;
+        sum.add(delta);
+    }
+
+    /** Subtracts everything from the total. */
+    void close() {
+        add(-bytes);
+    }
+
+    void insert(OrderedIndex index, long major, long minor, long payload) {
+        index.insert(major, minor, payload);
+        add(QueueMemory.INDEX_ITEM_BYTES);
+    }
+
+    void remove(OrderedIndex index, long major, long minor) {
+        if (!index.remove(major, minor)) {
+            throw new IllegalStateException("an index has no item " + major + ", " + minor);
+        }
+        add(-QueueMemory.INDEX_ITEM_BYTES);
+    }
+
+    void put(PagedIndex index, long number, long block) {
+        int pages = index.pages();
+        index.put(number, block);
+        add((long) PAGE_BYTES * (index.pages() - pages));
+    }
+
+    void remove(PagedIndex index, long number) {
+        int pages = index.pages();
+        index.remove(number);
+        add((long) PAGE_BYTES * (index.pages() - pages));
+    }
+}

@@ -1,0 +1,92 @@
+package io.synap.engine.queue;
+
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.image.ShardImageItemWriter;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.OperationType;
+
+/**
+ * Writes and reads a queue's description as an item of an image. Stateless.
+ *
+ * <pre>
+ * i32 number; i64 next id, next letter, next deduplication id, counter of deliveries
+ * u8 number of settings, i64 each; u8 number of counters, i64 each
+ * i32 number of redrives ever started, u8 number of existing ones, for each: i32 number, and the format of
+ *     {@link DeadLetterRedrive}
+ * i32 number of consumers with messages in flight, for each: i32 number, bytes name
+ * i64 the id below which messages were purged, i64 number of messages put behind others; both are missing in
+ *     images of earlier versions
+ * </pre>
+ */
+final class QueueImageCodec {
+    private static final int FIXED_BYTES_MAX = 512;
+
+    private QueueImageCodec() {}
+
+    static long bytesMax(Queue queue) {
+        long bytes = ShardImageBuffer.itemBytes(0, queue.name().length, FIXED_BYTES_MAX) + queue.redrives.imageBytes();
+        for (QueueConsumerTable.Consumer consumer : queue.consumers.all()) {
+            bytes += 8 + consumer.name().length;
+        }
+        return bytes;
+    }
+
+    static void write(Queue queue, ShardImageBuffer target) {
+        ShardImageItemWriter body = target.begin(queue.number, OperationType.QUEUE_IMAGE, queue.name());
+        body.putInt(queue.number);
+        body.putLong(queue.nextId);
+        body.putLong(queue.nextLetter);
+        body.putLong(queue.nextDedup);
+        body.putLong(queue.deliveryCounter);
+        putAll(body, queue.settings);
+        putAll(body, queue.counters);
+        queue.redrives.write(body);
+        body.putInt(queue.consumers.active());
+        for (QueueConsumerTable.Consumer consumer : queue.consumers.all()) {
+            if (consumer.inFlight() > 0) {
+                body.putInt(consumer.number);
+                body.putBytes(consumer.name());
+            }
+        }
+        body.putLong(queue.dedup.purgedBelow());
+        body.putLong(queue.putBehind);
+        target.end(body);
+    }
+
+    static void restore(Queue queue, long item) {
+        OperationBodyReader body = new OperationBodyReader().of(item);
+        queue.number = body.getInt();
+        queue.nextId = body.getLong();
+        queue.nextLetter = body.getLong();
+        queue.nextDedup = body.getLong();
+        queue.deliveryCounter = body.getLong();
+        getAll(body, queue.settings);
+        getAll(body, queue.counters);
+        queue.redrives.restore(body);
+        int consumers = body.getInt();
+        for (int i = 0; i < consumers; i++) {
+            int number = body.getInt();
+            queue.consumers.restore(body.array(), number);
+        }
+        queue.consumers.restored();
+        queue.hasFates = body.hasMore();
+        if (queue.hasFates) {
+            queue.dedup.purged(body.getLong());
+        }
+        queue.putBehind = body.hasMore() ? body.getLong() : 0;
+    }
+
+    private static void putAll(ShardImageItemWriter body, long[] values) {
+        body.putByte(values.length).putLongs(values);
+    }
+
+    private static void getAll(OperationBodyReader body, long[] values) {
+        int count = body.getByte();
+        if (count > values.length) {
+            throw new IllegalStateException("a queue of an image has settings or counters of a later version");
+        }
+        for (int i = 0; i < count; i++) {
+            values[i] = body.getLong();
+        }
+    }
+}

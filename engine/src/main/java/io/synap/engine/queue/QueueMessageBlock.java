@@ -1,0 +1,343 @@
+package io.synap.engine.queue;
+
+import io.synap.engine.memory.KeyHash;
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.memory.SizeClasses;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.DeathReason;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message in one block. Stateless flyweight over the message's address, which is valid only under the shard's lock
+ * and until the shard's next change.
+ *
+ * <pre>
+ *  0  u48  id
+ *  6  u16  the queue's number
+ *  8  u48  time of publishing, milliseconds since 1970
+ * 14  u16  maximum number of deliveries; 0 for the queue's
+ * 16  u32  payload length
+ * 20  u32  number of the last delivery
+ * 24  u16  deliveries since it was published or redriven
+ * 26  u8   state (bits 0-3) and priority (bits 4-7)
+ * 27  u8   flags
+ * 28  i64  READY: the previous message in its list. DELAYED, WAITING: the earliest delivery time. LEASED: the end
+ *          of the lease. DEAD: the letter's number. With the flag BEHIND: the id after which it is received
+ * 36  i64  READY: the next message in its list. LEASED: the consumer's number. With the flag BEHIND: its number
+ *          among messages with this flag
+ * 44  i64  end of its time to live, only with the flag
+ *     u16  length, and the ordering key, only with the flag
+ *     u32  length, and the headers, only with the flag
+ *     its history, see {@link DeliveryHistory}, only with the flag
+ *     payload, or the address of a large payload's pieces (i64), see {@link LargeValueAllocator}
+ * </pre>
+ */
+public final class QueueMessageBlock {
+    /** Receives headers. */
+    @FunctionalInterface
+    public interface HeaderVisitor {
+        /** Addresses are valid during the call. */
+        void header(long name, int nameLength, long value, int valueLength);
+    }
+
+    /** Receives the history of a message, oldest event first. */
+    @FunctionalInterface
+    public interface HistoryVisitor {
+        /** The time in milliseconds since 1970 and the number of the delivery; 0 if it was before the first one. */
+        void event(DeliveryHistoryEvent event, long atMillis, int deliveryNumber);
+    }
+
+    /** Longer payloads are stored in pieces. */
+    static final int INLINE_PAYLOAD_BYTES_MAX = 16 << 10;
+
+    static final long ID_MAX = (1L << 48) - 1;
+    static final int QUEUE_NUMBER_MAX = 0xffff;
+
+    static final int HEADER_BYTES = 44;
+
+    static final int HAS_TTL = 1;
+    static final int HAS_KEY = 1 << 1;
+    static final int HAS_HEADERS = 1 << 2;
+    static final int HAS_HISTORY = 1 << 3;
+    static final int LARGE = 1 << 4;
+    /** It is in the index of returned messages, not in a list. */
+    static final int RETURNED = 1 << 5;
+    /** READY, but received after messages that were published later. */
+    static final int BEHIND = 1 << 6;
+
+    private static final int DELIVERY_BITS = 20;
+    private static final int DELIVERIES_MASK = (1 << DELIVERY_BITS) - 1;
+    private static final long MILLIS_MASK = (1L << 48) - 1;
+
+    private QueueMessageBlock() {}
+
+    /** Counts up from 1 in each queue. */
+    public static long id(long message) {
+        return RawMemory.getLong(message) & ID_MAX;
+    }
+
+    public static MessageState state(long message) {
+        return MessageState.ofCode(RawMemory.getByte(message + 26) & 0xf);
+    }
+
+    /** From 0 to 9; 9 is delivered first. */
+    public static int priority(long message) {
+        return RawMemory.getUnsignedByte(message + 26) >>> 4;
+    }
+
+    /** Milliseconds since 1970. */
+    public static long publishedMillis(long message) {
+        return RawMemory.getLong(message + 8) & MILLIS_MASK;
+    }
+
+    /**
+     * Together with the id it identifies one delivery; a message never gets the same number twice. See
+     * {@link #countDelivery}.
+     */
+    public static int deliveryNumber(long message) {
+        return RawMemory.getInt(message + 20);
+    }
+
+    /** The number of all deliveries, which is never reset. */
+    public static int deliveriesTotal(long message) {
+        return deliveryNumber(message) & DELIVERIES_MASK;
+    }
+
+    /** Whether its last delivery followed another one, however that ended. */
+    public static boolean isRedelivered(long message) {
+        return deliveriesTotal(message) != 1;
+    }
+
+    /** The number of deliveries since it was published or redriven. */
+    public static int deliveryCount(long message) {
+        return RawMemory.getUnsignedShort(message + 24);
+    }
+
+    /** The maximum number of deliveries; 0 for the queue's. */
+    public static int maxDeliveries(long message) {
+        return RawMemory.getUnsignedShort(message + 14);
+    }
+
+    /** When its lease ends, in milliseconds since 1970; 0 unless it is LEASED. */
+    public static long leaseDeadline(long message) {
+        return state(message) == MessageState.LEASED ? first(message) : 0;
+    }
+
+    /** When its time to live ends, in milliseconds since 1970; Long.MAX_VALUE for never. */
+    public static long ttlDeadline(long message) {
+        return has(message, HAS_TTL) ? RawMemory.getLong(message + HEADER_BYTES) : Long.MAX_VALUE;
+    }
+
+    public static int payloadLength(long message) {
+        return RawMemory.getInt(message + 16);
+    }
+
+    /** Whether the payload is stored in pieces; then use {@link ShardQueueStore#retainLarge} to keep it readable. */
+    public static boolean isLarge(long message) {
+        return has(message, LARGE);
+    }
+
+    /** The address of the payload; only if it is not large. */
+    public static long payload(long message) {
+        long at = historyAt(message);
+        return has(message, HAS_HISTORY) ? at + DeliveryHistory.bytes(at) : at;
+    }
+
+    /** Copies a part of the payload, large or not. */
+    public static void copyPayload(long message, int from, int length, long target) {
+        if (isLarge(message)) {
+            LargeValueAllocator.copy(pieces(message), from, length, target);
+        } else {
+            RawMemory.copy(payload(message) + from, target, length);
+        }
+    }
+
+    /** The address of the ordering key, see {@link #orderingKeyLength}. */
+    public static long orderingKey(long message) {
+        return message + HEADER_BYTES + (has(message, HAS_TTL) ? 8 : 0) + 2;
+    }
+
+    /** 0 if it has none. */
+    public static int orderingKeyLength(long message) {
+        return has(message, HAS_KEY) ? RawMemory.getUnsignedShort(orderingKey(message) - 2) : 0;
+    }
+
+    /** Visits the headers in their original order. */
+    public static void headers(long message, HeaderVisitor visitor) {
+        if (!has(message, HAS_HEADERS)) {
+            return;
+        }
+        long at = headers(message);
+        long end = at + 4 + RawMemory.getInt(at);
+        at += 4;
+        while (at < end) {
+            int nameLength = RawMemory.getUnsignedShort(at);
+            long value = at + 2 + nameLength;
+            int valueLength = RawMemory.getUnsignedShort(value);
+            visitor.header(at + 2, nameLength, value + 2, valueLength);
+            at = value + 2 + valueLength;
+        }
+    }
+
+    /** Why it is or last was a dead letter; null if it never was. */
+    public static @Nullable DeathReason deathReason(long message) {
+        return has(message, HAS_HISTORY) ? DeathReason.ofCode(DeliveryHistory.reason(historyAt(message))) : null;
+    }
+
+    /** How often it became a dead letter. */
+    public static int deaths(long message) {
+        return has(message, HAS_HISTORY) ? DeliveryHistory.deaths(historyAt(message)) : 0;
+    }
+
+    /** When it first became a dead letter, in milliseconds since 1970; 0 if it never did. */
+    public static long firstDiedMillis(long message) {
+        return has(message, HAS_HISTORY) ? DeliveryHistory.firstDied(historyAt(message)) : 0;
+    }
+
+    /** When it last became a dead letter, in milliseconds since 1970; 0 if it never did. */
+    public static long lastDiedMillis(long message) {
+        return has(message, HAS_HISTORY) ? DeliveryHistory.lastDied(historyAt(message)) : 0;
+    }
+
+    /** The address of the last error from a consumer, see {@link #lastErrorLength}. */
+    public static long lastError(long message) {
+        return has(message, HAS_HISTORY) ? DeliveryHistory.error(historyAt(message)) : 0;
+    }
+
+    /** 0 if there is none. */
+    public static int lastErrorLength(long message) {
+        return has(message, HAS_HISTORY) ? DeliveryHistory.errorLength(historyAt(message)) : 0;
+    }
+
+    /** Visits the last eight events of its history; deliveries are not included. */
+    public static void history(long message, HistoryVisitor visitor) {
+        if (has(message, HAS_HISTORY)) {
+            DeliveryHistory.visit(historyAt(message), visitor);
+        }
+    }
+
+    /** The number by which dead letters are ordered; only if it is DEAD. */
+    public static long letterNumber(long message) {
+        return first(message);
+    }
+
+    static int queueNumber(long message) {
+        return (int) (RawMemory.getLong(message) >>> 48);
+    }
+
+    static boolean has(long message, int flag) {
+        return (RawMemory.getByte(message + 27) & flag) != 0;
+    }
+
+    static void set(long message, int flag, boolean on) {
+        int flags = RawMemory.getUnsignedByte(message + 27);
+        RawMemory.putByte(message + 27, (byte) (on ? flags | flag : flags & ~flag));
+    }
+
+    static void setState(long message, MessageState state) {
+        RawMemory.putByte(message + 26, (byte) (state.code() | priority(message) << 4));
+    }
+
+    static long first(long message) {
+        return RawMemory.getLong(message + 28);
+    }
+
+    static void setFirst(long message, long link) {
+        RawMemory.putLong(message + 28, link);
+    }
+
+    static long second(long message) {
+        return RawMemory.getLong(message + 36);
+    }
+
+    static void setSecond(long message, long link) {
+        RawMemory.putLong(message + 36, link);
+    }
+
+    /**
+     * Counts a delivery in the lower 20 bits of its number. The upper bits are the queue's {@link Queue#life}, so a
+     * delivery that was lost in a crash has a different number.
+     */
+    static void countDelivery(long message, int life) {
+        int last = life == 0 ? deliveryNumber(message) : life << DELIVERY_BITS | deliveriesTotal(message);
+        RawMemory.putInt(message + 20, last + 1);
+        RawMemory.putShort(message + 24, (short) Math.min(0xffff, deliveryCount(message) + 1));
+    }
+
+    /** Removes the last delivery from the count. */
+    static void uncountDelivery(long message) {
+        RawMemory.putShort(message + 24, (short) Math.max(0, deliveryCount(message) - 1));
+    }
+
+    static void forgetDeliveries(long message) {
+        RawMemory.putShort(message + 24, (short) 0);
+    }
+
+    static void setTtlDeadline(long message, long deadline) {
+        RawMemory.putLong(message + HEADER_BYTES, deadline);
+    }
+
+    /** The address of a large payload's pieces. */
+    static long pieces(long message) {
+        return RawMemory.getLong(payload(message));
+    }
+
+    /** The address of the headers, or where they would be. */
+    private static long headers(long message) {
+        long at = orderingKey(message) - 2;
+        return has(message, HAS_KEY) ? at + 2 + RawMemory.getUnsignedShort(at) : at;
+    }
+
+    /** The address of the history, or where it would be. */
+    static long historyAt(long message) {
+        if (RawMemory.getByte(message + 27) == 0) {
+            return message + HEADER_BYTES;
+        }
+        long at = headers(message);
+        return has(message, HAS_HEADERS) ? at + 4 + RawMemory.getInt(at) : at;
+    }
+
+    /** The used bytes of its block. */
+    static int length(long message) {
+        return (int) (payload(message) - message) + (isLarge(message) ? 8 : payloadLength(message));
+    }
+
+    /** Its logical size: its block and the pieces of a large payload. */
+    static long bytes(long message) {
+        return SizeClasses.blockBytes(length(message))
+                + (isLarge(message) ? LargeValueAllocator.bytes(payloadLength(message)) : 0);
+    }
+
+    /** The chain of messages with the same ordering key: the same number for the same key on every copy. */
+    static long chain(long message) {
+        return KeyHash.hash(orderingKey(message), orderingKeyLength(message), 0);
+    }
+
+    /** When its lease, delay or time to live ends; Long.MAX_VALUE for never. */
+    static long timer(long message) {
+        return switch (state(message)) {
+            case READY, WAITING -> ttlDeadline(message);
+            case DELAYED -> Math.min(first(message), ttlDeadline(message));
+            case LEASED -> first(message);
+            case DEAD -> Long.MAX_VALUE;
+        };
+    }
+
+    /** Writes the header without the optional sections and the payload; the state is DELAYED. */
+    static void putHeader(
+            long message, long id, int queue, long published, int maxDeliveries, int payloadLength, int kind) {
+        RawMemory.putLong(message, id | (long) queue << 48);
+        RawMemory.putLong(message + 8, (published & MILLIS_MASK) | (long) maxDeliveries << 48);
+        RawMemory.putInt(message + 16, payloadLength);
+        RawMemory.putInt(message + 20, 0);
+        // The kind contains priority and flags.
+        RawMemory.putInt(message + 24, kind);
+        RawMemory.putLong(message + 28, 0);
+        RawMemory.putLong(message + 36, 0);
+    }
+
+    /** Combines priority and flags for {@link #putHeader}. */
+    static int kind(int priority, int flags) {
+        return (MessageState.DELAYED.code() | priority << 4) << 16 | flags << 24;
+    }
+}

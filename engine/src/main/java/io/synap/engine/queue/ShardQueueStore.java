@@ -1,0 +1,406 @@
+package io.synap.engine.queue;
+
+import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.index.NameTable;
+import io.synap.engine.index.OrderedIndex;
+import io.synap.engine.memory.LargeValue;
+import io.synap.engine.memory.SlabAllocator;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.QueueCodec;
+import io.synap.protocol.operation.QueueOperation.Mode;
+import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.state.DigestSample;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The queues of a shard. Confined to the shard's lock, except {@link #usedBytes} and {@link #count}.
+ *
+ * <p>Each message has one block. A queue's {@link QueueBacklog} contains its active messages, and {@link DeadLetterStore} its
+ * dead letters. Both store the blocks in pages, ordered by a number; images save a page before it changes. All other
+ * indexes (lists, timers, leases, chains of ordering keys) can be calculated from the messages and are rebuilt when an
+ * image is restored.
+ */
+public final class ShardQueueStore implements DataTypeStore {
+    /** How many dead letters a redrive checks in the operation that starts it; the rest follows as time passes. */
+    private static final int REDRIVEN_AT_ONCE = 1_000;
+
+    private final QueueMemory memory;
+    private final Readiness readiness;
+    private final NameTable<Queue> queues;
+    private final QueueTombstones removed;
+    /** By number; the numbers of deleted queues are reused. */
+    private final List<@Nullable Queue> byNumber = new ArrayList<>();
+    /** (deadline, number) of the queues where something will be due. */
+    private final OrderedIndex schedule;
+
+    private final SlabAllocator.BlockOwner mover = this::move;
+    private final OperationBodyReader body = new OperationBodyReader();
+    private final QueuePublishExecutor publisher = new QueuePublishExecutor();
+    private final QueueReceiveExecutor receiver = new QueueReceiveExecutor();
+    private final QueueAckExecutor ackExecutor = new QueueAckExecutor();
+    private volatile int count;
+
+    public ShardQueueStore(Parts parts) {
+        memory = new QueueMemory(parts);
+        readiness = parts.readiness();
+        queues = new NameTable<>(parts.hashSeed());
+        removed = new QueueTombstones(memory.units);
+        schedule = new OrderedIndex(memory.nodes);
+    }
+
+    /** The queue with this name, null if there is none. */
+    public @Nullable Queue find(long name, int length) {
+        return queues.find(name, length);
+    }
+
+    /** Whether the queue exists and has a message that can be received. */
+    public boolean hasReady(byte[] name) {
+        Queue queue = queues.find(name);
+        return queue != null && queue.hasReady();
+    }
+
+    /** All queues, in the unsigned order of names. */
+    public Iterable<Queue> all() {
+        return queues.all();
+    }
+
+    /** The queues whose names follow this one, in the unsigned order of names; all queues for null. */
+    public Iterable<Queue> after(byte @Nullable [] name) {
+        return queues.after(name);
+    }
+
+    /** The number of queues. From any thread. */
+    public int count() {
+        return count;
+    }
+
+    /** Keeps a large payload readable after the lock is released. */
+    public LargeValue retainLarge(long message) {
+        if (!QueueMessageBlock.isLarge(message)) {
+            throw new IllegalArgumentException("the message's payload is not large");
+        }
+        return new LargeValue(memory.largePayloads, QueueMessageBlock.pieces(message));
+    }
+
+    @Override
+    public void execute(long operation, long sequence, long now, OperationOutcome outcome, ValueSink sink) {
+        byte type = EncodedOperation.type(operation);
+        long name = EncodedOperation.key(operation);
+        int nameLength = EncodedOperation.keyLength(operation);
+        Queue queue = queues.find(name, nameLength);
+        if (type == OperationType.QUEUE_CONFIGURE) {
+            configure(queue, operation, outcome);
+            return;
+        }
+        if (queue == null) {
+            outcome.rejected(ErrorCode.QUEUE_NOT_FOUND, 0);
+            return;
+        }
+        memory.units.beforeChange(queue);
+        if (type == OperationType.QUEUE_DELETE) {
+            delete(queue, sequence, outcome);
+            return;
+        }
+        switch (type) {
+            case OperationType.QUEUE_PUBLISH -> publisher.publish(queue, operation, now, outcome);
+            case OperationType.QUEUE_RECEIVE -> receiver.receive(queue, count, operation, now, outcome, sink);
+            case OperationType.QUEUE_ACK -> ackExecutor.ack(queue, operation, now, outcome);
+            case OperationType.QUEUE_NACK -> ackExecutor.nack(queue, operation, now, outcome);
+            case OperationType.QUEUE_REJECT -> ackExecutor.reject(queue, operation, now, outcome);
+            case OperationType.QUEUE_EXTEND -> ackExecutor.extend(queue, operation, now, outcome);
+            case OperationType.QUEUE_REDRIVE -> ackExecutor.redrive(queue, operation, now, outcome);
+            case OperationType.QUEUE_REMOVE -> ackExecutor.remove(queue, operation, now, outcome);
+            case OperationType.QUEUE_PURGE -> purge(queue, operation, now, outcome);
+            case OperationType.QUEUE_BEGIN_REDRIVE -> beginRedrive(queue, operation, now, outcome);
+            case OperationType.QUEUE_END_REDRIVE -> endRedrive(queue, outcome);
+            default -> throw new IllegalArgumentException("unknown operation type " + type);
+        }
+        boolean mayTakeMore = outcome.count() > 0 && queue.setting(QueueSetting.PREFETCH) > 0;
+        changed(queue, outcome.applied() && mayTakeMore);
+    }
+
+    @Override
+    public long growth(long operation, long now) {
+        Queue queue = queues.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        return switch (EncodedOperation.type(operation)) {
+            case OperationType.QUEUE_PUBLISH -> queue == null ? 0 : publisher.growth(queue, operation, now);
+            case OperationType.QUEUE_CONFIGURE -> queue == null ? DataTypeStore.super.growth(operation, now) : 0;
+            default -> DataTypeStore.super.growth(operation, now);
+        };
+    }
+
+    private void configure(@Nullable Queue present, long operation, OperationOutcome outcome) {
+        body.of(operation);
+        int code = body.getByte();
+        Mode mode = Mode.ofCode(code);
+        if (present == null ? mode == Mode.UPDATE : mode == Mode.CREATE) {
+            outcome.rejected(present == null ? ErrorCode.QUEUE_NOT_FOUND : ErrorCode.QUEUE_EXISTS, 0);
+            return;
+        }
+        Queue queue = present;
+        if (queue == null) {
+            int number = freeNumber();
+            if (number > QueueMessageBlock.QUEUE_NUMBER_MAX) {
+                outcome.rejected(ErrorCode.LIMIT_REACHED, 0);
+                return;
+            }
+            byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+            queue = add(name, number);
+            long nextId = removed.takeNextId(name);
+            queue.nextId = (code & QueueCodec.CONTINUES_IDS) != 0 ? nextId : 1;
+            outcome.applied(0);
+            outcome.number(1);
+        } else {
+            memory.units.beforeChange(queue);
+        }
+        while (body.hasMore()) {
+            QueueSetting setting = QueueSetting.ofCode(body.getByte());
+            long value = body.getLong();
+            if (setting == null || !setting.allows(value)) {
+                throw new IllegalStateException("an operation has an unknown setting or one out of range");
+            }
+            if (queue.settings[setting.index()] != value) {
+                queue.settings[setting.index()] = value;
+                outcome.applied(0);
+            }
+        }
+        changed(queue, outcome.applied());
+    }
+
+    private Queue add(byte[] name, int number) {
+        Queue queue = new Queue(memory, name, number);
+        queues.add(queue);
+        memory.units.add(queue);
+        number(queue);
+        count = queues.size();
+        return queue;
+    }
+
+    private void number(Queue queue) {
+        while (byNumber.size() <= queue.number) {
+            byNumber.add(null);
+        }
+        byNumber.set(queue.number, queue);
+    }
+
+    /** The lowest free number, from 1 on. */
+    private int freeNumber() {
+        int number = 1;
+        while (number < byNumber.size() && byNumber.get(number) != null) {
+            number++;
+        }
+        return number;
+    }
+
+    private void delete(Queue queue, long sequence, OperationOutcome outcome) {
+        outcome.applied(0);
+        outcome.number(queue.depth() + queue.count(MessageState.DEAD));
+        queue.close();
+        removed.add(queue, sequence);
+        if (queue.scheduled != Long.MAX_VALUE) {
+            var _ = schedule.remove(queue.scheduled, queue.number);
+        }
+        memory.units.remove(queue);
+        queues.remove(queue);
+        byNumber.set(queue.number, null);
+        count = queues.size();
+        // Clients that wait for the queue must learn that it was deleted.
+        readiness.ready(Kind.QUEUE, queue.name());
+    }
+
+    private void purge(Queue queue, long operation, long now, OperationOutcome outcome) {
+        int flags = body.of(operation).getByte();
+        long purged = queue.purge(Scope.ofCode(flags), (flags & QueueCodec.FORGETS_DEDUP) != 0, now);
+        if (purged > 0) {
+            outcome.applied(0);
+        }
+        outcome.number(purged);
+    }
+
+    private void beginRedrive(Queue queue, long operation, long now, OperationOutcome outcome) {
+        if (queue.letters.size() == 0) {
+            return;
+        }
+        DeadLetterRedrive redrive = queue.redrives.begin(queue.nextLetter, now, body.of(operation));
+        if (redrive == null) {
+            outcome.rejected(ErrorCode.LIMIT_REACHED, 0);
+            return;
+        }
+        var _ = DeliveryFailureHandler.redrive(queue, redrive, REDRIVEN_AT_ONCE, now);
+        outcome.applied(0);
+        outcome.number(redrive.status().redriven());
+    }
+
+    private static void endRedrive(Queue queue, OperationOutcome outcome) {
+        if (queue.redrives.stop()) {
+            outcome.applied(0);
+            outcome.number(1);
+        }
+    }
+
+    /** Must be called after each change of a queue. */
+    private void changed(Queue queue, boolean mayTakeMore) {
+        schedule(queue);
+        boolean becameReady = queue.backlog.takeBecameReady();
+        if ((becameReady || mayTakeMore) && queue.hasReady()) {
+            readiness.ready(Kind.QUEUE, queue.name());
+        }
+    }
+
+    private void schedule(Queue queue) {
+        long deadline = queue.nextDeadline();
+        if (deadline == queue.scheduled) {
+            return;
+        }
+        if (queue.scheduled != Long.MAX_VALUE) {
+            var _ = schedule.remove(queue.scheduled, queue.number);
+        }
+        if (deadline != Long.MAX_VALUE) {
+            schedule.insert(deadline, queue.number, 0);
+        }
+        queue.scheduled = deadline;
+    }
+
+    @Override
+    public void skip() {
+        for (Queue queue : queues.all()) {
+            memory.units.beforeChange(queue);
+            queue.skip();
+        }
+    }
+
+    @Override
+    public long nextDeadline() {
+        return schedule.firstMajor();
+    }
+
+    @Override
+    public long advance(long most, long sequence, long now) {
+        long done = 0;
+        while (done < most && schedule.firstMajor() <= now) {
+            Queue queue = ofNumber((int) schedule.firstMinor());
+            memory.units.beforeChange(queue);
+            long more = QueueTimerProcessor.advance(queue, most - done, now);
+            if (more == 0) {
+                throw new IllegalStateException("something is due in a queue but nothing was processed");
+            }
+            done += more;
+            // Expired messages may have been in front of messages that can be received.
+            changed(queue, true);
+        }
+        return done;
+    }
+
+    private Queue ofNumber(int number) {
+        Queue queue = number < byNumber.size() ? byNumber.get(number) : null;
+        if (queue == null) {
+            throw new IllegalStateException("no queue has number " + number);
+        }
+        return queue;
+    }
+
+    @Override
+    public void restore(long item, int length) {
+        if (EncodedOperation.type(item) == OperationType.QUEUE_IMAGE && QueueTombstones.isRemoved(body.of(item))) {
+            removed.restore(RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item)), body);
+            return;
+        }
+        Queue queue = queues.find(EncodedOperation.key(item), EncodedOperation.keyLength(item));
+        if (queue == null) {
+            byte[] name = RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item));
+            queue = new Queue(memory, name, 0);
+            queues.add(queue);
+            memory.units.add(queue);
+        }
+        switch (EncodedOperation.type(item)) {
+            case OperationType.QUEUE_IMAGE -> {
+                check(queue.number == 0, "a queue occurs twice");
+                QueueImageCodec.restore(queue, item);
+                check(queue.number > 0 && queue.number <= QueueMessageBlock.QUEUE_NUMBER_MAX, "a queue has no valid number");
+            }
+            case OperationType.QUEUE_MESSAGE_IMAGE -> {
+                long message = MessageImageCodec.restore(memory, item);
+                if (QueueMessageBlock.state(message) == MessageState.DEAD) {
+                    queue.letters.restore(message);
+                } else {
+                    queue.backlog.restore(message);
+                }
+            }
+            case OperationType.QUEUE_DEDUP_IMAGE ->
+                queue.dedup.restore(EncodedOperation.value(item), EncodedOperation.valueLength(item));
+            default -> throw new IllegalStateException("an item has an unknown type");
+        }
+    }
+
+    @Override
+    public void restoreEnd() {
+        for (Queue queue : queues.all()) {
+            check(queue.number > 0, "a queue has messages but no description");
+            check(
+                    queue.number >= byNumber.size() || byNumber.get(queue.number) == null,
+                    "two queues have the same number");
+            number(queue);
+            queue.restored();
+            schedule(queue);
+        }
+        count = queues.size();
+    }
+
+    private static void check(boolean holds, String complaint) {
+        if (!holds) {
+            throw new IllegalStateException("image of queues: " + complaint);
+        }
+    }
+
+    @Override
+    public long usedBytes() {
+        return memory.used.get();
+    }
+
+    /** The physical bytes of blocks. */
+    long slabBytes() {
+        return memory.slabBytes();
+    }
+
+    @Override
+    public boolean reclaimMemory() {
+        return memory.reclaimMemory(mover);
+    }
+
+    /** Moves a message to another block; does nothing if the block is free. */
+    private void move(long block) {
+        int number = QueueMessageBlock.queueNumber(block);
+        Queue queue = number < byNumber.size() ? byNumber.get(number) : null;
+        if (queue != null && !queue.backlog.move(block)) {
+            var _ = queue.letters.move(block);
+        }
+    }
+
+    @Override
+    public long digest(DigestSample sample) {
+        long digest = 0;
+        for (Queue queue : queues.all()) {
+            digest = QueueDigest.of(queue, digest, sample);
+        }
+        return removed.digest(digest);
+    }
+
+    @Override
+    public void reset() {
+        memory.reset();
+        schedule.forget();
+        queues.clear();
+        removed.reset();
+        byNumber.clear();
+        count = 0;
+    }
+}

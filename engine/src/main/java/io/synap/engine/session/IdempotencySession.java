@@ -1,0 +1,144 @@
+package io.synap.engine.session;
+
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.memory.KeyHash;
+import io.synap.engine.memory.SlabAllocator;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.operation.SessionLimits;
+import org.jspecify.annotations.Nullable;
+
+/** A shard's cached results of one session. Confined to its shard's lock. */
+final class IdempotencySession extends CopyOnWriteUnit {
+    /** The logical size of a session without its results. */
+    private static final int OVERHEAD_BYTES = 400;
+
+    private static final int BODY_BYTES = 5 * 8;
+
+    final long high;
+    final long low;
+    final SessionResultLog results;
+    /** When it last executed an operation, and the sequence of that operation. */
+    long lastMillis;
+
+    long lastSequence;
+
+    /** Nothing is known any more of request numbers up to this one. */
+    long floor;
+    /** The highest request number and part that was executed. */
+    private long highest;
+
+    private int highestPart;
+
+    // Links to the other sessions of the shard, ordered by their last use.
+    @Nullable
+    IdempotencySession earlier;
+
+    @Nullable
+    IdempotencySession later;
+
+    IdempotencySession(long high, long low, SlabAllocator slab) {
+        this.high = high;
+        this.low = low;
+        this.results = new SessionResultLog(slab);
+    }
+
+    /** Reads a session from an item of an image. */
+    static IdempotencySession read(byte[] id, OperationBodyReader body, SlabAllocator slab) {
+        SessionId session = SessionId.of(id);
+        IdempotencySession read = new IdempotencySession(session.high(), session.low(), slab);
+        read.lastMillis = body.getLong();
+        read.lastSequence = body.getLong();
+        read.floor = body.getLong();
+        read.highest = body.getLong();
+        read.highestPart = (int) body.getLong();
+        while (body.hasMore()) {
+            long result = body.position();
+            int length = body.getInt();
+            if (length < CachedOperationResult.HEAD_BYTES || length > CachedOperationResult.HEAD_BYTES + SessionLimits.RESULT_BYTES_MAX) {
+                throw new IllegalStateException("a session of an image has a result of " + length + " bytes");
+            }
+            body.skip(length - 4);
+            RawMemory.copy(result, read.results.append(length), length);
+        }
+        return read;
+    }
+
+    boolean is(long otherHigh, long otherLow) {
+        return high == otherHigh && low == otherLow;
+    }
+
+    /** Whether neither this operation nor a later one was executed. This is the usual case, and it needs no search. */
+    boolean isBeyond(long number, int part) {
+        return number > highest || (number == highest && part > highestPart);
+    }
+
+    /** The cached result of an operation; 0 if there is none. */
+    long find(long number, int part) {
+        return results.find(result -> CachedOperationResult.number(result) == number && CachedOperationResult.part(result) == part);
+    }
+
+    /** Prepares for an operation: removes results that the client has received, and those outside the window. */
+    void executes(long number, int part, long answeredBelow) {
+        if (isBeyond(number, part)) {
+            highest = number;
+            highestPart = part;
+        }
+        floor = Math.max(floor, Math.max(Math.min(answeredBelow, number) - 1, highest - SessionLimits.WINDOW));
+        while (!results.isEmpty() && CachedOperationResult.number(results.first()) <= floor) {
+            results.dropFirst();
+        }
+    }
+
+    /** Removes results of lower request numbers until this many bytes fit; false if they do not. */
+    boolean evictUntilFits(int bytes, long number) {
+        while (results.bytes() + bytes > SessionLimits.SESSION_BYTES_MAX) {
+            if (results.isEmpty() || CachedOperationResult.number(results.first()) >= number) {
+                return false;
+            }
+            floor = Math.max(floor, CachedOperationResult.number(results.first()));
+            results.dropFirst();
+        }
+        return true;
+    }
+
+    long usedBytes() {
+        return OVERHEAD_BYTES + (long) results.bytes();
+    }
+
+    long digest(long from) {
+        long[] digest = {KeyHash.mix(KeyHash.mix(from, high), low)};
+        digest[0] = KeyHash.mix(KeyHash.mix(digest[0], lastMillis), lastSequence);
+        digest[0] = KeyHash.mix(KeyHash.mix(KeyHash.mix(digest[0], floor), highest), highestPart);
+        var _ = results.find(result -> {
+            digest[0] = KeyHash.mix(digest[0], KeyHash.hash(result, CachedOperationResult.length(result), 0));
+            return false;
+        });
+        return digest[0];
+    }
+
+    @Override
+    protected long imageBytes() {
+        return ShardImageBuffer.itemBytes(0, SessionId.BYTES, BODY_BYTES + (long) results.bytes());
+    }
+
+    @Override
+    protected void writeTo(ShardImageBuffer target) {
+        long at = target.begin(0, OperationType.SESSION_ITEM, 0, SessionId.BYTES, 0, 0, 0);
+        RawMemory.copy(new SessionId(high, low).toArray(), 0, at, SessionId.BYTES);
+        long[] end = {at + SessionId.BYTES};
+        for (long each : new long[] {lastMillis, lastSequence, floor, highest, highestPart}) {
+            RawMemory.putLong(end[0], each);
+            end[0] += 8;
+        }
+        var _ = results.find(result -> {
+            RawMemory.copy(result, end[0], CachedOperationResult.length(result));
+            end[0] += CachedOperationResult.length(result);
+            return false;
+        });
+        target.end(end[0]);
+    }
+}

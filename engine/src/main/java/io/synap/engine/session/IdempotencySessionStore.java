@@ -1,0 +1,292 @@
+package io.synap.engine.session;
+
+import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.SingleWriterCounter;
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.memory.SlabAllocator;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.operation.SessionLimits;
+import io.synap.protocol.operation.SessionPrefix;
+import io.synap.protocol.state.DigestSample;
+import java.util.Arrays;
+import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sessions of a shard. Confined to its shard's lock, except the counts.
+ *
+ * <p>A session numbers its requests; the operations of a request are its parts. The result of each operation is
+ * remembered with number and part. A repeated operation is answered with this result, so it is executed only once. A
+ * rejected operation has changed nothing and is not remembered, so a repeat is executed normally.
+ *
+ * <p>Only results that may be needed for a repeat are kept. Each request tells below which number all requests were
+ * answered; {@link SessionLimits} sets further limits. If nothing is known any more of a repeated request, it is
+ * refused and never executed. A session ends when time is advanced past its deadline.
+ */
+public final class IdempotencySessionStore implements DataTypeStore {
+    /** What is known of an operation before it is executed. */
+    public enum RequestStatus {
+        /** It was not executed before. */
+        NEW,
+        /** It was executed before; its result may still be known. */
+        DONE,
+        /** Its number was used for an operation of another type. */
+        ANOTHER,
+        /** Its number is too low, so nothing is known of it, or its session is full. */
+        PASSED,
+        /** Its session is unknown, and the maximum number of sessions is reached. */
+        TOO_MANY
+    }
+
+    /** How much the parts of one batch can add to a full session: at least the header of each result. */
+    private static final int BATCH_BYTES_MAX = 0x10000 * CachedOperationResult.HEAD_BYTES;
+
+    private final CopyOnWriteUnitRegistry units;
+    private final SlabAllocator slab;
+    private final SessionTable table;
+    private final RecordingValueSink returned = new RecordingValueSink();
+    private final CachedResultWriter writer = new CachedResultWriter();
+    private final CachedResultReader reader = new CachedResultReader();
+    private final SingleWriterCounter usedBytes = new SingleWriterCounter();
+    private final SingleWriterCounter count = new SingleWriterCounter();
+    private final SingleWriterCounter repeats = new SingleWriterCounter();
+
+    // Ordered by their last use.
+    private @Nullable IdempotencySession earliest;
+    private @Nullable IdempotencySession latest;
+
+    // The current operation.
+    private @Nullable IdempotencySession current;
+    private long found;
+
+    public IdempotencySessionStore(Parts parts) {
+        units = parts.units();
+        slab = new SlabAllocator(parts.pool());
+        table = new SessionTable(parts.hashSeed());
+    }
+
+    /** The number of remembered sessions. From any thread. */
+    public long count() {
+        return count.get();
+    }
+
+    /** How many repeated operations were answered since the start. From any thread. */
+    public long repeats() {
+        return repeats.get();
+    }
+
+    /** Counts a repeated operation that was answered without {@link #answers}. */
+    public void countRepeat() {
+        repeats.add(1);
+    }
+
+    /** Checks an operation with IN_SESSION before it, or its batch, is executed. */
+    public RequestStatus requestStatus(long operation) {
+        return requestStatus(operation, SessionLimits.SESSION_BYTES_MAX);
+    }
+
+    private RequestStatus requestStatus(long operation, int bytesMax) {
+        long high = SessionPrefix.high(operation);
+        long low = SessionPrefix.low(operation);
+        IdempotencySession session = latest;
+        if (session == null || !session.is(high, low)) {
+            session = table.find(high, low);
+        }
+        current = session;
+        if (session == null) {
+            return table.size() < SessionLimits.SESSIONS_PER_SHARD_MAX ? RequestStatus.NEW : RequestStatus.TOO_MANY;
+        }
+        long number = SessionPrefix.number(operation);
+        int part = SessionPrefix.part(operation);
+        if (session.isBeyond(number, part)) {
+            return RequestStatus.NEW;
+        }
+        if (number <= session.floor) {
+            return RequestStatus.PASSED;
+        }
+        found = session.find(number, part);
+        if (found == 0) {
+            // Operations in ascending order remove old results themselves; only other operations could grow without
+            // limit.
+            return session.results.bytes() <= bytesMax ? RequestStatus.NEW : RequestStatus.PASSED;
+        }
+        return CachedOperationResult.type(found) == EncodedOperation.type(operation) ? RequestStatus.DONE : RequestStatus.ANOTHER;
+    }
+
+    /** Answers or refuses a repeated operation; false if the operation must be executed. It changes nothing. */
+    public boolean answers(long operation, OperationOutcome outcome, ValueSink sink) {
+        // A batch that was accepted is executed completely.
+        switch (requestStatus(operation, SessionLimits.SESSION_BYTES_MAX + BATCH_BYTES_MAX)) {
+            case NEW -> {
+                return false;
+            }
+            case DONE -> {
+                countRepeat();
+                reader.replay(found, outcome, sink);
+            }
+            case ANOTHER -> outcome.rejected(ErrorCode.INVALID_ARGUMENT, 0);
+            case PASSED -> outcome.rejected(ErrorCode.SESSION_NUMBER_PASSED, 0);
+            case TOO_MANY -> outcome.rejected(ErrorCode.TOO_MANY_SESSIONS, 0);
+        }
+        return true;
+    }
+
+    /** Wraps the sink to record what the operation returns, for {@link #remember}. */
+    public ValueSink recording(long operation, ValueSink sink) {
+        return returned.begin(EncodedOperation.type(operation), sink);
+    }
+
+    /** Remembers the result of an operation that was just executed, directly after {@link #answers}. */
+    public void remember(long operation, long sequence, long now, OperationOutcome outcome) {
+        long number = SessionPrefix.number(operation);
+        int part = SessionPrefix.part(operation);
+        IdempotencySession session = current;
+        if (session == null) {
+            session = new IdempotencySession(SessionPrefix.high(operation), SessionPrefix.low(operation), slab);
+            add(session);
+        } else {
+            units.beforeChange(session);
+            unlink(session);
+        }
+        long before = session.usedBytes();
+        session.lastMillis = now;
+        session.lastSequence = sequence;
+        link(session);
+        session.executes(number, part, SessionPrefix.answeredBelow(operation));
+        writer.collect(outcome, returned);
+        if (!session.evictUntilFits(writer.length(), number)) {
+            writer.forget();
+        }
+        writer.write(session.results.append(writer.length()), EncodedOperation.type(operation), number, part, outcome);
+        usedBytes.add(session.usedBytes() - before);
+    }
+
+    private void add(IdempotencySession session) {
+        table.add(session);
+        units.add(session);
+        count.add(1);
+        usedBytes.add(session.usedBytes());
+    }
+
+    private void link(IdempotencySession session) {
+        IdempotencySession last = latest;
+        session.earlier = last;
+        session.later = null;
+        if (last == null) {
+            earliest = session;
+        } else {
+            last.later = session;
+        }
+        latest = session;
+    }
+
+    private void unlink(IdempotencySession session) {
+        IdempotencySession before = session.earlier;
+        IdempotencySession behind = session.later;
+        if (before == null) {
+            earliest = behind;
+        } else {
+            before.later = behind;
+        }
+        if (behind == null) {
+            latest = before;
+        } else {
+            behind.earlier = before;
+        }
+    }
+
+    /** The only operation is REMEMBER. It returns itself, so that its reply becomes its result. */
+    @Override
+    public void execute(long operation, long sequence, long now, OperationOutcome outcome, ValueSink sink) {
+        outcome.applied(0);
+        outcome.number(EncodedOperation.argument(operation));
+        sink.value(operation);
+    }
+
+    @Override
+    public long nextDeadline() {
+        IdempotencySession first = earliest;
+        return first == null ? Long.MAX_VALUE : first.lastMillis + SessionLimits.IDLE_MILLIS;
+    }
+
+    @Override
+    public long advance(long most, long sequence, long now) {
+        long done = 0;
+        while (done < most && nextDeadline() <= now) {
+            IdempotencySession first = earliest;
+            if (first == null) {
+                break;
+            }
+            units.beforeChange(first);
+            units.remove(first);
+            unlink(first);
+            table.remove(first);
+            count.add(-1);
+            usedBytes.add(-first.usedBytes());
+            first.results.clear();
+            done++;
+        }
+        return done;
+    }
+
+    @Override
+    public void restore(long item, int length) {
+        byte[] id = RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item));
+        if (id.length != SessionId.BYTES) {
+            throw new IllegalStateException("an item of sessions is wrong: an id has " + id.length + " bytes");
+        }
+        IdempotencySession session = IdempotencySession.read(id, new OperationBodyReader().of(item), slab);
+        if (table.find(session.high, session.low) != null) {
+            throw new IllegalStateException("an item of sessions is wrong: one occurs twice");
+        }
+        add(session);
+    }
+
+    /** Sorts the sessions, because items arrive in any order. Each operation was the last one of only one session. */
+    @Override
+    public void restoreEnd() {
+        IdempotencySession[] all = table.all();
+        Arrays.sort(all, Comparator.comparingLong(session -> session.lastSequence));
+        earliest = null;
+        latest = null;
+        for (IdempotencySession session : all) {
+            link(session);
+        }
+    }
+
+    @Override
+    public long usedBytes() {
+        return usedBytes.get();
+    }
+
+    @Override
+    public boolean reclaimMemory() {
+        return false;
+    }
+
+    @Override
+    public long digest(DigestSample sample) {
+        long digest = table.size();
+        for (IdempotencySession session = earliest; session != null; session = session.later) {
+            digest = sample.has(session.low) ? session.digest(digest) : digest;
+        }
+        return digest;
+    }
+
+    @Override
+    public void reset() {
+        table.clear();
+        earliest = null;
+        latest = null;
+        current = null;
+        var _ = slab.takeAll().freePages(Integer.MAX_VALUE);
+        usedBytes.reset();
+        count.reset();
+    }
+}

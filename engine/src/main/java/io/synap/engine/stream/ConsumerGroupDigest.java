@@ -1,0 +1,91 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.memory.KeyHash;
+import io.synap.engine.retry.RedriveJob;
+import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.state.DigestSample;
+import java.util.Arrays;
+
+/** Calculates digests of groups, which are the same on every copy. Stateless. */
+final class ConsumerGroupDigest {
+    private ConsumerGroupDigest() {}
+
+    static long of(SharedConsumerGroup group, DigestSample sample) {
+        long digest =
+                KeyHash.mix(Arrays.hashCode(group.room.name()), Arrays.hashCode(group.name())) + group.room.database();
+        SharedGroupOperation.Config config = group.config;
+        for (long each : new long[] {
+            config.leaseMillis(),
+            config.deliveriesMax(),
+            config.backoffMinMillis(),
+            config.backoffMaxMillis(),
+            config.protectsEvents() ? 1 : 0,
+            config.deadLettersMax(),
+            config.pendingMax(),
+            config.keepsDeadLetters() ? 1 : 0,
+            group.cursor,
+            group.lastMillis,
+            group.lastNumber,
+            group.entriesRead,
+            group.deliveryCounter,
+            group.lastConsumer
+        }) {
+            digest = KeyHash.mix(digest, each);
+        }
+        digest = KeyHash.mix(digest, group.counts.digest());
+        RedriveJob job = group.redrive;
+        digest = KeyHash.mix(digest, job == null ? 0 : job.digest());
+        for (GroupConsumer consumer : group.consumers()) {
+            digest = KeyHash.mix(digest, Arrays.hashCode(consumer.name()));
+            digest = KeyHash.mix(digest, consumer.number);
+            digest = KeyHash.mix(digest, consumer.createdMillis);
+            digest = KeyHash.mix(digest, consumer.activeMillis);
+            digest = KeyHash.mix(digest, consumer.pending);
+        }
+        Entries entries = new Entries(group, digest, sample);
+        var _ = group.visitPending(null, 0, Integer.MAX_VALUE, entries);
+        var _ = group.visitDead(0, Integer.MAX_VALUE, entries);
+        return entries.digest;
+    }
+
+    private static final class Entries implements SharedConsumerGroup.PendingVisitor {
+        private final SharedConsumerGroup group;
+        private final DigestSample sample;
+        private long digest;
+
+        Entries(SharedConsumerGroup group, long digest, DigestSample sample) {
+            this.group = group;
+            this.sample = sample;
+            this.digest = digest;
+        }
+
+        @Override
+        public boolean pending(long pending) {
+            if (!sample.has(PendingEntry.offset(pending))) {
+                return true;
+            }
+            GroupConsumer holder = group.holder(pending);
+            for (long each : new long[] {
+                PendingEntry.offset(pending),
+                PendingEntry.idMillis(pending),
+                PendingEntry.idNumber(pending),
+                PendingEntry.deliveredAt(pending),
+                PendingEntry.firstDeliveredAt(pending),
+                PendingEntry.deadline(pending),
+                PendingEntry.deliveryNumber(pending),
+                PendingEntry.deliveries(pending),
+                PendingEntry.state(pending),
+                PendingEntry.reasonCode(pending),
+                PendingEntry.redrive(pending),
+                holder == null ? 0 : holder.number
+            }) {
+                digest = KeyHash.mix(digest, each);
+            }
+            long failures = PendingEntry.failures(pending);
+            if (failures != 0) {
+                digest = KeyHash.mix(digest, KeyHash.hash(failures, DeliveryFailureHistory.bytes(failures), 0));
+            }
+            return true;
+        }
+    }
+}

@@ -1,0 +1,182 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.image.ShardImageItemWriter;
+import io.synap.engine.index.PagedIndex;
+import io.synap.engine.retry.RedriveJob;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.SharedGroupOperationCodec;
+import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.operation.OperationType;
+
+/**
+ * Writes groups to images and reads them. Stateless.
+ *
+ * <p>Items have the room's name and start with the group's number, an i32. A SHARED_IMAGE continues with the group's
+ * name, settings and progress, its redrive and its consumers. Other items contain pending events or dead letters, each
+ * with the number of its consumer and its failures. Bytes are an i32 length, then the bytes.
+ */
+final class ConsumerGroupImageCodec {
+    private static final int CONFIG_BYTES = 8 + 4 + 8 + 8 + 1 + 4 + 4;
+    private static final int FIXED_BYTES = 4 + CONFIG_BYTES + 5 * 8 + 2 * 4 + ConsumerGroupCounters.BYTES + 1 + 4;
+    private static final int CONSUMER_BYTES = 4 + 4 + 8 + 8;
+    /** The size of a pending event: seven i64, three i32, two u8, an i32 length. */
+    private static final int ENTRY_BYTES = 7 * 8 + 3 * 4 + 2 + 4;
+
+    private ConsumerGroupImageCodec() {}
+
+    static long bytes(SharedConsumerGroup group) {
+        long body = FIXED_BYTES + 4L + group.name().length;
+        RedriveJob job = group.redrive;
+        body += job == null ? 0 : job.bytes();
+        for (GroupConsumer consumer : group.consumers()) {
+            body += CONSUMER_BYTES + consumer.name().length;
+        }
+        return group.room.itemBytes(body);
+    }
+
+    static void write(SharedConsumerGroup group, ShardImageBuffer target) {
+        ShardImageItemWriter body = begin(target, OperationType.SHARED_IMAGE, group).putBytes(group.name());
+        putConfig(body, group.config);
+        body.putLongs(group.cursor, group.lastMillis, group.lastNumber, group.entriesRead, group.deliveryCounter)
+                .putInt(group.lastConsumer)
+                .putInt(group.lastRedrive);
+        group.counts.write(body);
+        RedriveJob job = group.redrive;
+        body.putByte(job == null ? 0 : 1);
+        if (job != null) {
+            job.write(body);
+        }
+        body.putInt(group.consumerCount());
+        for (GroupConsumer consumer : group.consumers()) {
+            body.putInt(consumer.number)
+                    .putBytes(consumer.name())
+                    .putLong(consumer.createdMillis)
+                    .putLong(consumer.activeMillis);
+        }
+        target.end(body);
+    }
+
+    /** Reads a group's state from an item, starting after its settings. */
+    static void read(SharedConsumerGroup group, OperationBodyReader item) {
+        group.cursor = item.getLong();
+        group.lastMillis = item.getLong();
+        group.lastNumber = item.getLong();
+        group.entriesRead = item.getLong();
+        group.deliveryCounter = item.getLong();
+        group.lastConsumer = item.getInt();
+        group.lastRedrive = item.getInt();
+        group.counts.read(item);
+        group.redrive = item.getByte() == 0 ? null : RedriveJob.read(item);
+        for (int left = item.getInt(); left > 0; left--) {
+            int number = item.getInt();
+            GroupConsumer consumer = new GroupConsumer(item.array(), number, item.getLong());
+            consumer.activeMillis = item.getLong();
+            group.addConsumer(consumer);
+        }
+    }
+
+    /** Creates the block of a pending event. At first its slot contains the number of its consumer. */
+    static long readEntry(OperationBodyReader item, int group, ConsumerGroupMemory memory) {
+        long offset = item.getLong();
+        long block = memory.blocks.allocate(PendingEntry.BYTES);
+        PendingEntry.create(block, group, offset, item.getLong(), item.getLong());
+        PendingEntry.setDeliveredAt(block, item.getLong());
+        PendingEntry.setDeadline(block, item.getLong());
+        PendingEntry.setDeliveryNumber(block, item.getLong());
+        PendingEntry.setFirstDeliveredAt(block, item.getLong());
+        PendingEntry.setSlot(block, item.getInt());
+        PendingEntry.setDeliveries(block, item.getInt());
+        PendingEntry.setRedrive(block, item.getInt());
+        PendingEntry.setState(block, item.getByte());
+        PendingEntry.setReason(block, item.getByte());
+        long failures = item.bytes();
+        int length = item.bytesLength();
+        if (length > DeliveryFailureHistory.BYTES_MAX || (length > 0 && length != DeliveryFailureHistory.bytes(failures))) {
+            throw new IllegalStateException("the failures of a pending event are malformed");
+        }
+        if (length > 0) {
+            long copy = memory.failures.allocate(length);
+            RawMemory.copy(failures, copy, length);
+            PendingEntry.setFailures(block, copy);
+        }
+        return block;
+    }
+
+    private static ShardImageItemWriter begin(ShardImageBuffer target, byte type, SharedConsumerGroup group) {
+        return group.room.beginItem(target, type).putInt(group.number);
+    }
+
+    private static void putConfig(ShardImageItemWriter body, Config config) {
+        body.putLong(config.leaseMillis())
+                .putInt(config.deliveriesMax())
+                .putLong(config.backoffMinMillis())
+                .putLong(config.backoffMaxMillis())
+                .putByte(SharedGroupOperationCodec.protection(config))
+                .putInt(config.deadLettersMax())
+                .putInt(config.pendingMax());
+    }
+
+    /** Saves pages of a group's pending events or dead letters. */
+    record Entries(SharedConsumerGroup group, boolean dead) implements PagedIndex.BlockOwner {
+        @Override
+        public long imageBytes(long block) {
+            return ENTRY_BYTES + (long) DeliveryFailureHistory.bytes(PendingEntry.failures(block));
+        }
+
+        @Override
+        public long pageBytes() {
+            return group.room.itemBytes(4);
+        }
+
+        @Override
+        public void write(PagedIndex.Page page, ShardImageBuffer target) {
+            ShardImageItemWriter body = begin(target, type(), group);
+            for (int slot = 0; slot < page.slots(); slot++) {
+                long block = page.block(slot);
+                if (block != 0) {
+                    write(block, body);
+                }
+            }
+            target.end(body);
+        }
+
+        /** Writes all of them as one item. */
+        void writeAll(ShardImageBuffer target) {
+            PagedIndex index = dead ? group.ledger.dead : group.ledger.pending;
+            long bytes = pageBytes();
+            for (long at = index.ceiling(0); at >= 0; at = index.ceiling(at + 1)) {
+                bytes += imageBytes(index.get(at));
+            }
+            target.ensure(bytes);
+            ShardImageItemWriter body = begin(target, type(), group);
+            for (long at = index.ceiling(0); at >= 0; at = index.ceiling(at + 1)) {
+                write(index.get(at), body);
+            }
+            target.end(body);
+        }
+
+        private byte type() {
+            return dead ? OperationType.SHARED_DEAD_IMAGE : OperationType.SHARED_PENDING_IMAGE;
+        }
+
+        private void write(long block, ShardImageItemWriter body) {
+            GroupConsumer holder = group.holder(block);
+            long failures = PendingEntry.failures(block);
+            body.putLong(PendingEntry.offset(block))
+                    .putLong(PendingEntry.idMillis(block))
+                    .putLong(PendingEntry.idNumber(block))
+                    .putLong(PendingEntry.deliveredAt(block))
+                    .putLong(PendingEntry.deadline(block))
+                    .putLong(PendingEntry.deliveryNumber(block))
+                    .putLong(PendingEntry.firstDeliveredAt(block))
+                    .putInt(holder == null ? 0 : holder.number)
+                    .putInt(PendingEntry.deliveries(block))
+                    .putInt(PendingEntry.redrive(block))
+                    .putByte(PendingEntry.state(block))
+                    .putByte(PendingEntry.reasonCode(block))
+                    .putBytes(failures, DeliveryFailureHistory.bytes(failures));
+        }
+    }
+}

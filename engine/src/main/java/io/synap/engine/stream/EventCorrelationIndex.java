@@ -1,0 +1,100 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.index.OrderedIndex;
+import io.synap.engine.memory.SlabAllocator;
+import io.synap.protocol.operation.EventFields;
+
+/**
+ * Finds events of a shard's rooms in database 0 by their correlation_id and their causation_id, in the order in which they were
+ * appended. Confined to its shard's lock. It can be rebuilt from the events, so images do not contain it. It may
+ * contain removed events until their chunk is freed; queries skip them.
+ */
+final class EventCorrelationIndex {
+    /** An event is identified by its chunk's number and its offset within the chunk. */
+    private static final int WITHIN_BITS = 9;
+
+    private static final long WITHIN_MASK = (1L << WITHIN_BITS) - 1;
+    /** How many items a query checks for each event that it may return. */
+    private static final int LOOKED_AT_PER_EVENT = 4;
+
+    private final OrderedIndex correlations;
+    private final OrderedIndex causations;
+    private final long seed;
+    private final HandleTable<EventChunk> chunks;
+    private final EventFieldCursor cursor = new EventFieldCursor();
+    private final OrderedIndex.Item item = new OrderedIndex.Item();
+
+    EventCorrelationIndex(SlabAllocator nodes, long seed, HandleTable<EventChunk> chunks) {
+        this.correlations = new OrderedIndex(nodes);
+        this.causations = new OrderedIndex(nodes);
+        this.seed = seed;
+        this.chunks = chunks;
+    }
+
+    /** Returns how many items were added. */
+    int add(EventChunk chunk, long event) {
+        int items = 0;
+        long place = StoredStreamEvent.place(event);
+        long payload = ((long) chunk.number << WITHIN_BITS) | (StoredStreamEvent.offset(event) - chunk.baseOffset);
+        if (cursor.of(event).seek(EventFields.CORRELATION_ID)) {
+            correlations.insert(cursor.valueHash(seed), place, payload);
+            items++;
+        }
+        if (cursor.of(event).seek(EventFields.CAUSATION_ID)) {
+            causations.insert(cursor.valueHash(seed), place, payload);
+            items++;
+        }
+        return items;
+    }
+
+    /** Returns how many items were removed. */
+    int remove(long event) {
+        int items = 0;
+        long place = StoredStreamEvent.place(event);
+        if (cursor.of(event).seek(EventFields.CORRELATION_ID) && correlations.remove(cursor.valueHash(seed), place)) {
+            items++;
+        }
+        if (cursor.of(event).seek(EventFields.CAUSATION_ID) && causations.remove(cursor.valueHash(seed), place)) {
+            items++;
+        }
+        return items;
+    }
+
+    /** See {@link ShardStreamStore#correlated}. */
+    long correlated(long id, int length, long after, int most, EventSink sink) {
+        return find(correlations, EventFields.CORRELATION_ID, id, length, after, most, sink);
+    }
+
+    /** See {@link ShardStreamStore#caused}. */
+    long caused(long id, int length, long after, int most, EventSink sink) {
+        return find(causations, EventFields.CAUSATION_ID, id, length, after, most, sink);
+    }
+
+    private long find(OrderedIndex index, int field, long id, int length, long after, int most, EventSink sink) {
+        long hash = EventFieldCursor.hash(id, length, seed);
+        long place = after;
+        int found = 0;
+        for (int looked = 0; index.seek(hash, place + 1, item) && item.major == hash; looked++) {
+            if (found == most || looked >= (long) most * LOOKED_AT_PER_EVENT) {
+                return place;
+            }
+            place = item.minor;
+            EventChunk chunk = chunks.get(item.payload >>> WITHIN_BITS);
+            if (chunk == null || chunk.dropped || chunk.room.database() != 0) {
+                continue;
+            }
+            long event = chunk.find(chunk.baseOffset + (item.payload & WITHIN_MASK));
+            if (event != 0 && cursor.of(event).seek(field) && cursor.valueIs(id, length)) {
+                found++;
+                sink.event(chunk.room, event);
+            }
+        }
+        return -1;
+    }
+
+    /** Removes everything, after its nodes were freed. */
+    void forget() {
+        correlations.forget();
+        causations.forget();
+    }
+}

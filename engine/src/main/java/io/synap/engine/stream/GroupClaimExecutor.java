@@ -1,0 +1,189 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.ValueSink;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.DeathReason;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves pending events from one consumer to another. Confined to its shard's lock.
+ *
+ * <p>If a claim would exceed the maximum number of consumers, it is refused. If it has already changed something, it
+ * stops there instead, and the next claim is refused.
+ *
+ * <p>Source: Redis 7.0, t_stream.c, xclaimCommand and xautoclaimCommand.
+ */
+final class GroupClaimExecutor {
+    /** How many pending events an automatic claim checks for each event that it may return. */
+    private static final int LOOKS_PER_ITEM = 10;
+
+    /** The upper limit for this number, unless more events may be returned: checking takes time under the lock. */
+    private static final int LOOKS_MAX = 10_000;
+
+    private final ConsumerGroupStore space;
+    private final GroupAckExecutor settlement;
+    private final OperationBodyReader body;
+    private final NativeBuffer scratch = new NativeBuffer(GroupEventDelivery.BYTES);
+
+    // The parameters of the current operation.
+    private long consumerName;
+    private int consumerNameLength;
+    private int consumersMax;
+    private long idleMillis;
+    private boolean justIds;
+    private @Nullable GroupConsumer consumer;
+    private boolean changed;
+
+    GroupClaimExecutor(ConsumerGroupStore space, GroupAckExecutor settlement, OperationBodyReader body) {
+        this.space = space;
+        this.settlement = settlement;
+        this.body = body;
+    }
+
+    private void begin(SharedConsumerGroup group, long now) {
+        consumerName = body.bytes();
+        consumerNameLength = body.bytesLength();
+        idleMillis = body.getLong();
+        changed = false;
+        consumer = group.consumer(consumerName, consumerNameLength);
+        if (consumer != null) {
+            consumer.seen(now);
+        }
+    }
+
+    /** Returns whether anything changed. */
+    boolean claim(SharedConsumerGroup group, long now, OperationOutcome outcome, ValueSink sink) {
+        begin(group, now);
+        long asked = body.getLong();
+        long deliveredAt = asked < 0 || asked > now ? now : asked;
+        long deliveries = body.getLong();
+        boolean force = body.getByte() != 0;
+        justIds = body.getByte() != 0;
+        goTo(group, body.getLong(), body.getLong());
+        consumersMax = body.getInt();
+        long claimed = 0;
+        while (body.hasMore()) {
+            long offset = claimable(group, body.getLong(), body.getLong(), force, now);
+            if (offset < 0) {
+                continue;
+            }
+            GroupConsumer claimer = claimer(group, now, outcome);
+            if (claimer == null) {
+                break;
+            }
+            // Read only now, because an event that becomes pending is no longer a dead letter.
+            long present = group.pending(offset);
+            long block = present == 0 ? group.ledger.add(group.room.event(offset)) : present;
+            int count = deliveries >= 0 ? (int) Math.min(deliveries, Integer.MAX_VALUE) : countOf(block);
+            give(group, block, claimer, deliveredAt, count, now, sink);
+            claimed++;
+        }
+        outcome.number(claimed);
+        return changed;
+    }
+
+    /** The group counts as having read up to this id, if that is ahead of its position. */
+    private void goTo(SharedConsumerGroup group, long millis, long number) {
+        int byMillis = Long.compareUnsigned(millis, group.lastMillis);
+        if (byMillis > 0 || (byMillis == 0 && Long.compareUnsigned(number, group.lastNumber) > 0)) {
+            ConsumerGroupAdmin.moveBehind(group, millis, number);
+            changed = true;
+        }
+    }
+
+    /** The offset of the event with this id if it may be claimed, whether it is pending or not; else -1. */
+    private long claimable(SharedConsumerGroup group, long millis, long number, boolean force, long now) {
+        StreamRoom room = group.room;
+        long block = group.ledger.findById(millis, number);
+        long offset = room.ceilingOfId(millis, number);
+        boolean lives = offset >= 0 && StoredStreamEvent.compareId(room.event(offset), millis, number) == 0;
+        if (!lives && block != 0 && group.event(block) != 0) {
+            offset = PendingEntry.offset(block);
+        } else if (!lives) {
+            if (block != 0) {
+                settlement.deadLetter(group, block, DeathReason.EXPIRED, now);
+                changed = true;
+            }
+            return -1;
+        }
+        boolean may = block != 0
+                ? now - PendingEntry.deliveredAt(block) >= idleMillis
+                : force && group.pendingCount() < group.config.pendingMax();
+        return may ? offset : -1;
+    }
+
+    private @Nullable GroupConsumer claimer(SharedConsumerGroup group, long now, OperationOutcome outcome) {
+        GroupConsumer present = consumer;
+        if (present == null) {
+            present = space.consumer(group, consumerName, consumerNameLength, consumersMax, now, outcome);
+            consumer = present;
+        }
+        return present;
+    }
+
+    private int countOf(long block) {
+        // An event that was not pending counts as delivered once before.
+        int before = PendingEntry.deliveryNumber(block) == 0 ? 1 : PendingEntry.deliveries(block);
+        return justIds || before == Integer.MAX_VALUE ? before : before + 1;
+    }
+
+    private void give(
+            SharedConsumerGroup group,
+            long block,
+            GroupConsumer claimer,
+            long deliveredAt,
+            int deliveries,
+            long now,
+            ValueSink sink) {
+        group.ledger.hold(block, claimer, deliveredAt, group.leaseEnd(now, 0), deliveries);
+        claimer.activeMillis = now;
+        changed = true;
+        if (!justIds) {
+            group.counts.delivered++;
+            group.counts.redelivered++;
+        }
+        GroupEventDelivery.write(scratch.address(), GroupEventDelivery.EVENT, justIds ? 0 : group.event(block), block);
+        sink.value(scratch.address());
+    }
+
+    /** Returns whether anything changed. The last delivery may be a cursor, where the next claim continues. */
+    boolean autoClaim(SharedConsumerGroup group, long now, OperationOutcome outcome, ValueSink sink) {
+        begin(group, now);
+        long offset = group.pendingCeilingOfId(body.getLong(), body.getLong());
+        int countLeft = body.getInt();
+        long bytesLeft = body.getLong();
+        justIds = body.getByte() != 0;
+        consumersMax = body.getInt();
+        long looksLeft = Math.max(countLeft, Math.min((long) countLeft * LOOKS_PER_ITEM, LOOKS_MAX));
+        long claimed = 0;
+        while (offset >= 0 && countLeft > 0 && bytesLeft > 0 && looksLeft-- > 0) {
+            long block = group.pending(offset);
+            long event = group.event(block);
+            if (event == 0) {
+                GroupEventDelivery.write(scratch.address(), GroupEventDelivery.GONE, 0, block);
+                sink.value(scratch.address());
+                settlement.deadLetter(group, block, DeathReason.EXPIRED, now);
+                changed = true;
+                countLeft--;
+            } else if (!PendingEntry.isDelayed(block) && now - PendingEntry.deliveredAt(block) >= idleMillis) {
+                GroupConsumer claimer = claimer(group, now, outcome);
+                if (claimer == null) {
+                    break;
+                }
+                give(group, block, claimer, now, countOf(block), now, sink);
+                claimed++;
+                countLeft--;
+                bytesLeft -= justIds ? 0 : StoredStreamEvent.fieldsLength(event);
+            }
+            offset = group.ledger.pending.ceiling(offset + 1);
+        }
+        if (offset >= 0 && (changed || outcome.rejection() == null)) {
+            GroupEventDelivery.write(scratch.address(), GroupEventDelivery.CURSOR, 0, group.pending(offset));
+            sink.value(scratch.address());
+        }
+        outcome.number(claimed);
+        return changed;
+    }
+}

@@ -1,0 +1,67 @@
+package io.synap.engine.stream;
+
+/**
+ * Calculates how many of all events ever added a group has read, as in Redis 7: it is known only while no event in
+ * between was removed. Stateless.
+ *
+ * <p>Source: Redis 7.0, t_stream.c, streamEstimateDistanceFromFirstEverEntry and streamRangeHasTombstones.
+ */
+final class GroupEntriesReadCalculator {
+    static final long UNKNOWN = -1;
+
+    private GroupEntriesReadCalculator() {}
+
+    /** How many events the group has read after it received the event with this id. */
+    static long after(StreamRoom room, long entriesRead, long millis, long number) {
+        if (entriesRead != UNKNOWN && !hasRemovedBehind(room, millis, number)) {
+            return entriesRead + 1;
+        }
+        return room.entriesAdded() == 0 ? entriesRead : entriesUpTo(room, millis, number);
+    }
+
+    /** Whether an event from this id on was removed individually. */
+    private static boolean hasRemovedBehind(StreamRoom room, long millis, long number) {
+        if (room.length() == 0 || hasRemovedNone(room)) {
+            return false;
+        }
+        if (StoredStreamEvent.compareId(room.firstEvent(), room.removedIdMillis(), room.removedIdNumber()) > 0) {
+            return false;
+        }
+        return compare(millis, number, room.removedIdMillis(), room.removedIdNumber()) <= 0;
+    }
+
+    /** How many of all events ever added have an id up to this one; {@link #UNKNOWN} if that is not known. */
+    private static long entriesUpTo(StreamRoom room, long millis, long number) {
+        long added = room.entriesAdded();
+        if (added == 0) {
+            return 0;
+        }
+        int toLast = compare(millis, number, room.lastIdMillis(), room.lastIdNumber());
+        if (toLast == 0 || (room.length() == 0 && toLast < 0)) {
+            return added;
+        }
+        if (toLast > 0 || room.length() == 0) {
+            return UNKNOWN;
+        }
+        long first = room.firstEvent();
+        if (hasRemovedNone(room) || StoredStreamEvent.compareId(first, room.removedIdMillis(), room.removedIdNumber()) > 0) {
+            int toFirst = -StoredStreamEvent.compareId(first, millis, number);
+            if (toFirst < 0) {
+                return added - room.length();
+            }
+            if (toFirst == 0) {
+                return added - room.length() + 1;
+            }
+        }
+        return UNKNOWN;
+    }
+
+    private static boolean hasRemovedNone(StreamRoom room) {
+        return room.removedIdMillis() == 0 && room.removedIdNumber() == 0;
+    }
+
+    private static int compare(long millis, long number, long otherMillis, long otherNumber) {
+        int byMillis = Long.compareUnsigned(millis, otherMillis);
+        return byMillis != 0 ? byMillis : Long.compareUnsigned(number, otherNumber);
+    }
+}

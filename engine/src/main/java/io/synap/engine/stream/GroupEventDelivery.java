@@ -1,0 +1,111 @@
+package io.synap.engine.stream;
+
+import io.synap.protocol.memory.RawMemory;
+
+/**
+ * An event delivered to a member of a group, in the format for an operation's sink. Stateless flyweight over an address
+ * that is valid during the call.
+ *
+ * <pre>
+ *  0  i64  the event's address; 0 if it was removed from the room, or if only ids were requested
+ *  8  i64  offset
+ * 16  i64  id, milliseconds
+ * 24  i64  id, number
+ * 32  i64  number of the delivery; 0 if no acknowledgement is needed
+ * 40  i64  end of the lease; 0 for never
+ * 48  i32  number of deliveries
+ * 52  u8   kind
+ * 53  u8   1 if the group has delivered the event before
+ * </pre>
+ */
+public final class GroupEventDelivery {
+    static final int BYTES = 56;
+
+    static final int EVENT = 0;
+    static final int GONE = 1;
+    static final int CURSOR = 2;
+
+    private GroupEventDelivery() {}
+
+    /** The {@link StoredStreamEvent}; 0 if it was removed from the room, or if only ids were requested. */
+    public static long event(long delivery) {
+        return RawMemory.getLong(delivery);
+    }
+
+    public static long offset(long delivery) {
+        return RawMemory.getLong(delivery + 8);
+    }
+
+    /** The milliseconds of the event's id, unsigned. */
+    public static long idMillis(long delivery) {
+        return RawMemory.getLong(delivery + 16);
+    }
+
+    /** The sequence number of the event's id, unsigned. */
+    public static long idNumber(long delivery) {
+        return RawMemory.getLong(delivery + 24);
+    }
+
+    /**
+     * Identifies this delivery, together with the offset, when it is acknowledged; 0 if no acknowledgement is needed.
+     */
+    public static long deliveryNumber(long delivery) {
+        return RawMemory.getLong(delivery + 32);
+    }
+
+    /** When the lease ends, in milliseconds since 1970; 0 for never. */
+    public static long deadline(long delivery) {
+        return RawMemory.getLong(delivery + 40);
+    }
+
+    /** The number of deliveries, this one included. */
+    public static int deliveries(long delivery) {
+        return RawMemory.getInt(delivery + 48);
+    }
+
+    /**
+     * Whether the event was removed from the room. After a claim it is no longer pending either; otherwise it is still
+     * pending and can be acknowledged.
+     */
+    public static boolean isGone(long delivery) {
+        return RawMemory.getUnsignedByte(delivery + 52) == GONE;
+    }
+
+    /** Whether this is not an event but the id where an automatic claim continues. */
+    public static boolean isCursor(long delivery) {
+        return RawMemory.getUnsignedByte(delivery + 52) == CURSOR;
+    }
+
+    /** Whether the group has delivered the event before, and it was not acknowledged. */
+    public static boolean isRedelivered(long delivery) {
+        return RawMemory.getUnsignedByte(delivery + 53) != 0;
+    }
+
+    static void setRedelivered(long target, boolean redelivered) {
+        RawMemory.putByte(target + 53, (byte) (redelivered ? 1 : 0));
+    }
+
+    static void write(long target, int kind, long event, long pending) {
+        RawMemory.putLong(target, event);
+        RawMemory.putLong(target + 8, PendingEntry.offset(pending));
+        RawMemory.putLong(target + 16, PendingEntry.idMillis(pending));
+        RawMemory.putLong(target + 24, PendingEntry.idNumber(pending));
+        RawMemory.putLong(target + 32, PendingEntry.deliveryNumber(pending));
+        RawMemory.putLong(target + 40, PendingEntry.deadline(pending));
+        RawMemory.putInt(target + 48, PendingEntry.deliveries(pending));
+        RawMemory.putByte(target + 52, (byte) kind);
+        setRedelivered(target, true);
+    }
+
+    /** Writes an event that needs no acknowledgement. */
+    static void writeDone(long target, long event) {
+        RawMemory.putLong(target, event);
+        RawMemory.putLong(target + 8, StoredStreamEvent.offset(event));
+        RawMemory.putLong(target + 16, StoredStreamEvent.idMillis(event));
+        RawMemory.putLong(target + 24, StoredStreamEvent.idNumber(event));
+        RawMemory.putLong(target + 32, 0);
+        RawMemory.putLong(target + 40, 0);
+        RawMemory.putInt(target + 48, 1);
+        RawMemory.putByte(target + 52, (byte) EVENT);
+    }
+}

@@ -1,0 +1,452 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.operation.StreamOperation.Mode;
+import org.jspecify.annotations.Nullable;
+
+/** Executes operations on rooms. Confined to its shard's lock. */
+final class RoomOperationExecutor {
+    /**
+     * An event's position among the shard's appends consists of the operation's sequence and the event's index in the
+     * operation.
+     */
+    static final int PLACE_BITS = 16;
+
+    /** The maximum number of events in one append. */
+    static final int EVENTS_PER_APPEND_MAX = (1 << PLACE_BITS) - 1;
+
+    private final ShardStreamStore space;
+    private final EventChunkAllocator chunks;
+    private final CopyOnWriteUnitRegistry units;
+    private final RoomRetentionEnforcer retention;
+    private final EventCorrelationIndex causes;
+    private final OperationBodyReader body = new OperationBodyReader();
+    private final StreamIdGenerator nextId = new StreamIdGenerator();
+    private final EventFieldCursor cursor = new EventFieldCursor();
+    /** How many of the events that were checked last may replace others. */
+    private int replacing;
+
+    RoomOperationExecutor(ShardStreamStore space, EventChunkAllocator chunks, RoomRetentionEnforcer retention, EventCorrelationIndex causes) {
+        this.space = space;
+        this.chunks = chunks;
+        this.units = chunks.units;
+        this.retention = retention;
+        this.causes = causes;
+    }
+
+    void configure(long operation, long sequence, long now, OperationOutcome outcome) {
+        StreamRoom room = find(operation);
+        body.of(operation);
+        Mode mode = Mode.of(body.getByte());
+        if (room != null && mode == Mode.CREATE) {
+            outcome.rejected(ErrorCode.ROOM_EXISTS, room.epoch);
+            return;
+        }
+        if (room == null && mode == Mode.UPDATE) {
+            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            return;
+        }
+        StreamRoom.Config config = configOf(room == null ? StreamRoom.Config.UNBOUNDED : room.config);
+        outcome.number(room == null ? 1 : 0);
+        if (room == null) {
+            room = create(operation, sequence, now);
+        } else if (config.equals(room.config)) {
+            return;
+        }
+        units.beforeChange(room);
+        if (config.compacted() != room.config.compacted()) {
+            space.compact(room, config.compacted());
+        }
+        room.config = config;
+        var _ = retention.retain(room);
+        retention.schedule(room);
+        chunks.freeDropped();
+        outcome.applied(room.epoch);
+    }
+
+    private StreamRoom.Config configOf(StreamRoom.Config before) {
+        int given = body.getByte();
+        long eventsMax = body.getLong();
+        long bytesMax = body.getLong();
+        long ageMillisMax = body.getLong();
+        boolean compacted = body.getByte() != 0;
+        return RoomImageCodec.config(
+                (given & 1) != 0 ? eventsMax : before.eventsMax(),
+                (given & 2) != 0 ? bytesMax : before.bytesMax(),
+                (given & 4) != 0 ? ageMillisMax : before.ageMillisMax(),
+                (given & 8) != 0 ? compacted : before.compacted());
+    }
+
+    private @Nullable StreamRoom find(long operation) {
+        return space.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+    }
+
+    StreamRoom create(long operation, long sequence, long now) {
+        byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        StreamRoom room = space.addRoom(EncodedOperation.database(operation), name);
+        room.epoch = sequence;
+        room.created = now;
+        return room;
+    }
+
+    void delete(long operation, OperationOutcome outcome) {
+        StreamRoom room = find(operation);
+        if (room == null) {
+            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            return;
+        }
+        retention.unschedule(room);
+        space.removeRoom(room);
+        chunks.freeDropped();
+        // Clients that wait for one of its groups must learn that it was removed.
+        space.ready(room);
+        outcome.applied(0);
+        outcome.number(1);
+    }
+
+    void append(long operation, long sequence, long now, OperationOutcome outcome, ValueSink sink) {
+        StreamRoom room = find(operation);
+        body.of(operation);
+        boolean create = body.getByte() != 0;
+        if (room == null && !create) {
+            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            return;
+        }
+        retention.read(body);
+        int count = body.getInt();
+        long events = body.position();
+        ErrorCode error = refuse(room, count, now);
+        if (error != null) {
+            outcome.rejected(error, 0);
+            return;
+        }
+        if (room == null) {
+            room = create(operation, sequence, now);
+        }
+        units.beforeChange(room);
+        body.of(events, EncodedOperation.value(operation) + EncodedOperation.valueLength(operation) - events);
+        beginIds(room, now);
+        room.nextOffset = room.appendOffset();
+        room.skips = false;
+        for (int i = 0; i < count; i++) {
+            var _ = nextId.take(body, now);
+            outcome.item(null, room.nextOffset);
+            appendEvent(room, (sequence << PLACE_BITS) | i, now, sink);
+        }
+        room.lastMillis = nextId.millis;
+        room.lastNumber = nextId.number;
+        room.entriesAdded += count;
+        outcome.number(retention.trimAsRead(room));
+        if (room.config.isBounded()) {
+            var _ = retention.retain(room);
+            retention.schedule(room);
+        }
+        chunks.freeDropped();
+        outcome.applied(room.epoch);
+        space.ready(room);
+    }
+
+    /** See {@link io.synap.engine.family.DataTypeStore#growth}. Events replaced by compaction are not subtracted. */
+    long growth(long operation, long now) {
+        StreamRoom room = find(operation);
+        body.of(operation);
+        boolean create = body.getByte() != 0;
+        retention.read(body);
+        int count = body.getInt();
+        long events = body.position();
+        if ((room == null && !create) || refuse(room, count, now) != null) {
+            return 0;
+        }
+        body.of(events, EncodedOperation.value(operation) + EncodedOperation.valueLength(operation) - events);
+        long adding = bytesMax(count, room != null && room.keys != null, now);
+        return room == null
+                ? adding + StreamRoom.OVERHEAD_BYTES + EncodedOperation.keyLength(operation)
+                : adding - retention.freedBy(room, count - replacing, adding);
+    }
+
+    /** The fields of the event of an append; null if it has several. */
+    @Nullable
+    EventFieldCursor singleEvent(long operation, long now) {
+        var _ = body.of(operation).getByte();
+        retention.read(body);
+        if (body.getInt() != 1) {
+            return null;
+        }
+        var _ = nextId.take(body, now);
+        var _ = body.getInt();
+        long fields = body.bytes();
+        return cursor.of(fields, body.bytesLength());
+    }
+
+    /** The maximum size of the events in the rest of the body, with their chunks and index items. */
+    private long bytesMax(int count, boolean keyed, long now) {
+        long bytes = 0;
+        replacing = 0;
+        for (int i = 0; i < count; i++) {
+            // The id was checked before; this only skips it.
+            var _ = nextId.take(body, now);
+            var _ = body.getInt();
+            long fields = body.bytes();
+            int indexed = 0;
+            cursor.of(fields, body.bytesLength());
+            while (cursor.next()) {
+                int code = cursor.code();
+                boolean causal = code == EventFields.CORRELATION_ID || code == EventFields.CAUSATION_ID;
+                boolean replaces = keyed && code == EventFields.KEY;
+                indexed += causal || replaces ? 1 : 0;
+                replacing += replaces ? 1 : 0;
+            }
+            bytes += StoredStreamEvent.bytesMax(body.bytesLength()) + (long) EventChunk.INDEX_ITEM_BYTES * indexed;
+        }
+        long chunks = 1 + count / EventChunk.EVENTS_MAX + bytes / StoredStreamEvent.INLINE_BYTES_MAX;
+        return bytes + chunks * EventChunk.OVERHEAD_BYTES;
+    }
+
+    /** Why the events in the rest of the body cannot be appended; null if they can. */
+    private @Nullable ErrorCode refuse(@Nullable StreamRoom room, int count, long now) {
+        if (count <= 0 || count > EVENTS_PER_APPEND_MAX) {
+            return ErrorCode.INVALID_ARGUMENT;
+        }
+        if (room == null) {
+            nextId.after(0, 0);
+        } else {
+            beginIds(room, now);
+        }
+        for (int i = 0; i < count; i++) {
+            ErrorCode error = nextId.take(body, now);
+            if (error != null) {
+                return error;
+            }
+            var _ = body.getInt();
+            var _ = body.bytes();
+        }
+        return null;
+    }
+
+    /** Ids continue after the last one. An automatic id also follows ids of the same millisecond that were lost. */
+    private void beginIds(StreamRoom room, long now) {
+        nextId.after(room.lastMillis, room.lastNumber);
+        if (room.skips && RawMemory.getByte(body.position()) == EventId.Kind.AUTOMATIC.code()) {
+            boolean isLater = Long.compareUnsigned(now, room.lastMillis) > 0;
+            long number = isLater ? 0 : room.lastNumber;
+            if (Long.compareUnsigned(number, number + EpochSequenceNumbers.SKIPPED) < 0) {
+                nextId.after(isLater ? now : room.lastMillis, number + EpochSequenceNumbers.SKIPPED);
+            }
+        }
+    }
+
+    private void appendEvent(StreamRoom room, long place, long now, ValueSink sink) {
+        int fieldCount = body.getInt();
+        long fields = body.bytes();
+        int fieldsLength = body.bytesLength();
+        boolean large = fieldsLength > StoredStreamEvent.INLINE_BYTES_MAX;
+        int flags = flagsOf(fields, fieldsLength, now) | (large ? StoredStreamEvent.LARGE : 0);
+        int head = StoredStreamEvent.headLength(flags);
+        int length = head + (large ? 8 : fieldsLength);
+        long offset = room.nextOffset++;
+        EventChunk chunk = chunkFor(room, offset, length, large);
+        long event = chunk.reserve(chunks.slab(), length, offset, nextId.millis);
+        RawMemory.putByte(event + 6, (byte) flags);
+        RawMemory.putByte(event + 7, (byte) Math.min(fieldCount, StoredStreamEvent.FIELDS_COUNTED_MAX + 1));
+        putWide(event, flags, place, now);
+        if (large) {
+            long pieces = chunks.larges.create(fieldsLength);
+            LargeValueAllocator.write(pieces, 0, fieldsLength, fields);
+            RawMemory.putLong(event + head, pieces);
+        } else {
+            RawMemory.copy(fields, event + head, fieldsLength);
+        }
+        long before = chunk.usedBytes();
+        chunk.added(event);
+        if ((flags & StoredStreamEvent.CAUSAL) != 0) {
+            chunk.causes += causes.add(chunk, event);
+        }
+        CompactionKeyIndex keys = room.keys;
+        boolean replaces = keys != null && (flags & StoredStreamEvent.KEYED) != 0;
+        chunk.keyed += replaces ? 1 : 0;
+        space.added(room, StoredStreamEvent.bytes(event), chunk.usedBytes() - before);
+        sink.value(event);
+        if (keys != null && replaces) {
+            replace(room, keys, event);
+        }
+    }
+
+    private EventChunk chunkFor(StreamRoom room, long offset, int length, boolean large) {
+        int last = room.chunkCount() - 1;
+        if (last >= 0) {
+            EventChunk chunk = room.chunk(last);
+            if (!large && chunk.canHold(length, offset, nextId.millis)) {
+                units.beforeChange(chunk);
+                return chunk;
+            }
+            chunk.close(chunks.slab());
+        }
+        return space.openChunk(room, offset, nextId.millis, length);
+    }
+
+    private int flagsOf(long fields, int length, long now) {
+        int flags = (nextId.number >>> 32 == 0 ? 0 : StoredStreamEvent.WIDE_NUMBER) | (nextId.millis == now ? 0 : StoredStreamEvent.OWN_TIME);
+        cursor.of(fields, length);
+        while (cursor.next()) {
+            flags |= switch (cursor.code()) {
+                case EventFields.KEY -> StoredStreamEvent.KEYED;
+                case EventFields.CORRELATION_ID, EventFields.CAUSATION_ID -> StoredStreamEvent.CAUSAL;
+                default -> 0;
+            };
+        }
+        return flags;
+    }
+
+    private void putWide(long event, int flags, long place, long now) {
+        long at = event + StoredStreamEvent.HEADER_BYTES;
+        if ((flags & StoredStreamEvent.WIDE_NUMBER) != 0) {
+            RawMemory.putInt(event + 12, 0);
+            RawMemory.putLong(at, nextId.number);
+            at += 8;
+        } else {
+            RawMemory.putInt(event + 12, (int) nextId.number);
+        }
+        if ((flags & StoredStreamEvent.OWN_TIME) != 0) {
+            RawMemory.putLong(at, now);
+            at += 8;
+        }
+        if ((flags & StoredStreamEvent.CAUSAL) != 0) {
+            RawMemory.putLong(at, place);
+        }
+    }
+
+    /** Removes the earlier event with the same key, because the room is compacted. */
+    private void replace(StreamRoom room, CompactionKeyIndex keys, long event) {
+        long before = keys.findOther(room, event);
+        keys.add(event);
+        if (before >= 0) {
+            removeEvent(room, before);
+        }
+    }
+
+    void trim(long operation, OperationOutcome outcome) {
+        StreamRoom room = find(operation);
+        if (room == null) {
+            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            return;
+        }
+        body.of(operation);
+        retention.read(body);
+        long removed = retention.trimAsRead(room);
+        if (removed > 0) {
+            removed(room, removed, outcome);
+        }
+    }
+
+    void remove(long operation, OperationOutcome outcome) {
+        StreamRoom room = find(operation);
+        if (room == null) {
+            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            return;
+        }
+        body.of(operation);
+        long removed = 0;
+        for (int left = body.getInt(); left > 0; left--) {
+            long millis = body.getLong();
+            long number = body.getLong();
+            long offset = room.ceilingOfId(millis, number);
+            boolean found = offset >= 0 && StoredStreamEvent.compareId(room.event(offset), millis, number) == 0;
+            outcome.item(found ? null : ErrorCode.EVENT_NOT_FOUND, found ? offset : -1);
+            if (found) {
+                removeEvent(room, offset);
+                removed++;
+            }
+        }
+        if (removed > 0) {
+            removed(room, removed, outcome);
+        }
+    }
+
+    private void removed(StreamRoom room, long count, OperationOutcome outcome) {
+        retention.schedule(room);
+        chunks.freeDropped();
+        outcome.number(count);
+        outcome.applied(room.epoch);
+    }
+
+    private void removeEvent(StreamRoom room, long offset) {
+        units.beforeChange(room);
+        long event = room.event(offset);
+        long millis = StoredStreamEvent.idMillis(event);
+        long number = StoredStreamEvent.idNumber(event);
+        int byMillis = Long.compareUnsigned(millis, room.removedMillis);
+        if (byMillis > 0 || (byMillis == 0 && Long.compareUnsigned(number, room.removedNumber) > 0)) {
+            room.removedMillis = millis;
+            room.removedNumber = number;
+        }
+        space.removeAt(room, room.chunkIndex(offset), offset);
+    }
+
+    void setId(long operation, OperationOutcome outcome) {
+        StreamRoom room = find(operation);
+        if (room == null) {
+            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            return;
+        }
+        body.of(operation);
+        long millis = body.getLong();
+        long number = body.getLong();
+        long entriesAdded = body.getLong();
+        long removedMillis = body.getLong();
+        long removedNumber = body.getLong();
+        // Logs of earlier versions may set a lower id, because they do not contain this byte.
+        boolean givesNoneAgain = body.hasMore() && body.getByte() != 0;
+        ErrorCode error = givesNoneAgain && reusesId(room, millis, number)
+                ? ErrorCode.LAST_ID_TOO_SMALL
+                : refuseId(room, millis, number, entriesAdded, removedMillis, removedNumber);
+        if (error != null) {
+            outcome.rejected(error, room.epoch);
+            return;
+        }
+        units.beforeChange(room);
+        room.lastMillis = millis;
+        room.lastNumber = number;
+        room.entriesAdded = entriesAdded >= 0 ? entriesAdded : room.entriesAdded;
+        if (removedMillis != 0 || removedNumber != 0) {
+            room.removedMillis = removedMillis;
+            room.removedNumber = removedNumber;
+        }
+        outcome.applied(room.epoch);
+    }
+
+    /**
+     * Whether ids of trimmed events could be assigned again. Existing events and those removed individually have their
+     * own checks.
+     */
+    private static boolean reusesId(StreamRoom room, long millis, long number) {
+        return room.length == 0 && room.trimmedTo > 0 && isBefore(millis, number, room.lastMillis, room.lastNumber);
+    }
+
+    private static @Nullable ErrorCode refuseId(
+            StreamRoom room, long millis, long number, long entriesAdded, long removedMillis, long removedNumber) {
+        long last = room.lastEvent();
+        if (last != 0 && StoredStreamEvent.compareId(last, millis, number) > 0) {
+            return ErrorCode.LAST_ID_TOO_SMALL;
+        }
+        if (isBefore(millis, number, removedMillis, removedNumber)
+                || isBefore(millis, number, room.removedMillis, room.removedNumber)) {
+            return ErrorCode.LAST_ID_BELOW_DELETED;
+        }
+        return entriesAdded >= 0 && room.length > entriesAdded ? ErrorCode.ENTRIES_ADDED_TOO_SMALL : null;
+    }
+
+    private static boolean isBefore(long millis, long number, long otherMillis, long otherNumber) {
+        int byMillis = Long.compareUnsigned(millis, otherMillis);
+        return byMillis < 0 || (byMillis == 0 && Long.compareUnsigned(number, otherNumber) < 0);
+    }
+}

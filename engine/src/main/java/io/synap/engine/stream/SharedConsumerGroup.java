@@ -1,0 +1,329 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.index.NameTable;
+import io.synap.engine.index.NameTableEntry;
+import io.synap.engine.retry.RedriveJob;
+import io.synap.protocol.operation.SharedGroupOperation.Config;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A shared consumer group of a room: its position, its consumers, and their pending events. Confined to its shard's
+ * lock. Addresses of pending events are valid until the next change.
+ *
+ * <p>An event is new (from the cursor on), pending (a consumer has it, or it waits for another delivery), a dead
+ * letter, or done.
+ */
+public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTableEntry {
+    /**
+     * The logical size of a group in addition to its name, consumers and pending events; nearly all of it is on the
+     * heap.
+     */
+    static final int OVERHEAD_BYTES = 1440;
+
+    static final int CONSUMER_OVERHEAD_BYTES = 128;
+
+    /** Receives pending events by the address of {@link PendingEntry}; returns false to stop. */
+    @FunctionalInterface
+    public interface PendingVisitor {
+        boolean pending(long pending);
+    }
+
+    final StreamRoom room;
+    final int number;
+    private final byte[] name;
+    final PendingEntriesList ledger;
+    final ConsumerGroupCounters counts = new ConsumerGroupCounters();
+
+    private final NameTable<GroupConsumer> consumers;
+    /** The consumers by slot; the first slot stands for no consumer. */
+    private final List<@Nullable GroupConsumer> slots = new ArrayList<>();
+
+    Config config;
+    /** The offset of the next new event, or a lower one. */
+    long cursor;
+
+    long lastMillis;
+    long lastNumber;
+    long entriesRead = GroupEntriesReadCalculator.UNKNOWN;
+    long deliveryCounter;
+    int lastConsumer;
+    int lastRedrive;
+
+    @Nullable
+    RedriveJob redrive;
+
+    /**
+     * Every pending event below this offset is in {@link RetainedDeadLetterEvents}, so {@link #protectedOffset} checks each event
+     * only once.
+     */
+    private long keptBelow;
+
+    /** The deadline in the shard's schedule; Long.MAX_VALUE if the group is not in it. */
+    long scheduled = Long.MAX_VALUE;
+
+    SharedConsumerGroup(StreamRoom room, byte[] name, int number, Config config, ConsumerGroupMemory memory, CopyOnWriteUnitRegistry units, long hashSeed) {
+        this.room = room;
+        this.name = name;
+        this.number = number;
+        this.config = config;
+        this.ledger = new PendingEntriesList(this, memory, units);
+        this.consumers = new NameTable<>(hashSeed);
+        this.slots.add(null);
+    }
+
+    @Override
+    public byte[] name() {
+        return name;
+    }
+
+    public Config config() {
+        return config;
+    }
+
+    public ConsumerGroupCounters counts() {
+        return counts;
+    }
+
+    /** Events from this offset on are new to the group. */
+    public long cursor() {
+        return cursor;
+    }
+
+    /** The milliseconds of the highest id that was delivered to the group. */
+    public long lastIdMillis() {
+        return lastMillis;
+    }
+
+    public long lastIdNumber() {
+        return lastNumber;
+    }
+
+    /** How many of all events ever added it has read, as Redis counts; -1 for unknown. */
+    public long entriesRead() {
+        return entriesRead;
+    }
+
+    /** The number of events that were not delivered to the group yet. */
+    public long lag() {
+        long next = GroupReadExecutor.nextNew(this);
+        return next < 0 ? 0 : room.lengthFrom(next);
+    }
+
+    /**
+     * The number of offsets that the group has not reached; removed events are counted from the room's first event on.
+     */
+    public long consumerLag() {
+        return room.countFrom(cursor);
+    }
+
+    /** The number of pending events: leased, available again, or delayed. */
+    public long pendingCount() {
+        return ledger.pending.size();
+    }
+
+    /** How many of the pending events are available for the next read. */
+    public long availableCount() {
+        return ledger.available();
+    }
+
+    /** How many of the pending events wait for the end of a delay. */
+    public long delayedCount() {
+        return ledger.delayed();
+    }
+
+    public long deadCount() {
+        return ledger.dead.size();
+    }
+
+    /** The last redrive in the background, running or not; null if there was none. */
+    public @Nullable RedriveJob redrive() {
+        return redrive;
+    }
+
+    public int consumerCount() {
+        return consumers.size();
+    }
+
+    /** All consumers, in the order of their names. */
+    public Iterable<GroupConsumer> consumers() {
+        return consumers.all();
+    }
+
+    /** Finds a consumer by its name in native memory; null if there is none. */
+    public @Nullable GroupConsumer consumer(long itsName, int length) {
+        return consumers.find(itsName, length);
+    }
+
+    /** The consumer of a pending event; null if no consumer has it. */
+    public @Nullable GroupConsumer holder(long pending) {
+        return slots.get(PendingEntry.slot(pending));
+    }
+
+    /** The consumer with this number, see {@link DeliveryFailureHistory#consumer}; null if it was removed. */
+    public @Nullable GroupConsumer consumerByNumber(int itsNumber) {
+        for (GroupConsumer consumer : slots) {
+            if (consumer != null && consumer.number == itsNumber) {
+                return consumer;
+            }
+        }
+        return null;
+    }
+
+    /** The pending event with this offset, see {@link PendingEntry}; 0 if there is none. */
+    public long pending(long offset) {
+        return ledger.pending.get(offset);
+    }
+
+    /** The dead letter with this offset, see {@link PendingEntry}; 0 if there is none. */
+    public long dead(long offset) {
+        return ledger.dead.get(offset);
+    }
+
+    /** The failures of a pending event or a dead letter, see {@link DeliveryFailureHistory}; 0 if there are none. */
+    public static long failures(long pending) {
+        return PendingEntry.failures(pending);
+    }
+
+    /** The event of a pending event or a dead letter; 0 if it was removed from the room. */
+    public long event(long pending) {
+        long offset = PendingEntry.offset(pending);
+        long event = room.event(offset);
+        return event != 0 ? event : keptEvent(offset);
+    }
+
+    /** The event that retention removed from the room but kept for its groups; 0 if there is none. */
+    private long keptEvent(long offset) {
+        RoomGroups groups = room.groups;
+        return groups == null ? 0 : groups.keptEvent(offset);
+    }
+
+    /** The offset of the first pending event whose id is not below this one; -1 if there is none. */
+    public long pendingCeilingOfId(long millis, long idNumber) {
+        return ledger.ceilingOfId(millis, idNumber);
+    }
+
+    /** The lowest offset of a pending event; -1 if there is none. */
+    public long firstPending() {
+        return ledger.pending.ceiling(0);
+    }
+
+    /** The highest offset of a pending event; -1 if there is none. */
+    public long lastPending() {
+        return ledger.pending.floor(Long.MAX_VALUE);
+    }
+
+    /**
+     * Visits pending events in the order of offsets.
+     *
+     * @param consumer visits only events of this consumer; null for all
+     * @param most the maximum number of events to check
+     * @return the offset to continue from, -1 at the end; if the visitor stopped, the offset of that event
+     */
+    public long visitPending(@Nullable GroupConsumer consumer, long fromOffset, int most, PendingVisitor visitor) {
+        long offset = next(consumer, fromOffset);
+        for (int i = 0; i < most && offset >= 0; i++) {
+            if (!visitor.pending(ledger.pending.get(offset))) {
+                return offset;
+            }
+            offset = next(consumer, offset + 1);
+        }
+        return offset;
+    }
+
+    /** Visits dead letters in the order of offsets, like {@link #visitPending}. */
+    public long visitDead(long fromOffset, int most, PendingVisitor visitor) {
+        long offset = ledger.dead.ceiling(fromOffset);
+        for (int i = 0; i < most && offset >= 0; i++) {
+            if (!visitor.pending(ledger.dead.get(offset))) {
+                return offset;
+            }
+            offset = ledger.dead.ceiling(offset + 1);
+        }
+        return offset;
+    }
+
+    private long next(@Nullable GroupConsumer consumer, long fromOffset) {
+        return consumer == null
+                ? ledger.pending.ceiling(fromOffset)
+                : ledger.nextOf(consumer.slot, Math.max(0, fromOffset));
+    }
+
+    /** The lowest offset that retention must keep; Long.MAX_VALUE if it may remove everything. */
+    long protectedOffset() {
+        if (!config.protectsEvents()) {
+            return Long.MAX_VALUE;
+        }
+        long oldest = ledger.pending.ceiling(keptBelow);
+        while (oldest >= 0 && keptEvent(oldest) != 0) {
+            keptBelow = oldest + 1;
+            oldest = ledger.pending.ceiling(keptBelow);
+        }
+        return oldest < 0 ? cursor : Math.min(oldest, cursor);
+    }
+
+    /** When something is due next; Long.MAX_VALUE if nothing is. */
+    long deadline() {
+        long first = ledger.firstDeadline();
+        return redrive == null ? first : Math.min(first, redrive.due());
+    }
+
+    /** When the lease of an event that is delivered now ends; 0 for never. */
+    long leaseEnd(long now, long leaseMillis) {
+        long lease = leaseMillis > 0 ? leaseMillis : config.leaseMillis();
+        return lease == 0 ? 0 : now + lease;
+    }
+
+    /** The logical size of the group with all its data. */
+    long usedBytes() {
+        long bytes = OVERHEAD_BYTES + name.length + ledger.usedBytes();
+        for (GroupConsumer consumer : consumers.all()) {
+            bytes += CONSUMER_OVERHEAD_BYTES + consumer.name().length;
+        }
+        return bytes;
+    }
+
+    long nextDeliveryNumber() {
+        return ++deliveryCounter;
+    }
+
+    GroupConsumer consumerAt(int slot) {
+        GroupConsumer consumer = slots.get(slot);
+        if (consumer == null) {
+            throw new IllegalStateException("a pending event has no consumer");
+        }
+        return consumer;
+    }
+
+    void addConsumer(GroupConsumer consumer) {
+        int slot = slots.subList(1, slots.size()).indexOf(null) + 1;
+        if (slot == 0) {
+            slot = slots.size();
+            slots.add(consumer);
+        } else {
+            slots.set(slot, consumer);
+        }
+        consumer.slot = slot;
+        consumers.add(consumer);
+    }
+
+    /** Removes a consumer without pending events. */
+    void removeConsumer(GroupConsumer consumer) {
+        slots.set(consumer.slot, null);
+        consumers.remove(consumer);
+    }
+
+    @Override
+    protected long imageBytes() {
+        return ConsumerGroupImageCodec.bytes(this);
+    }
+
+    @Override
+    protected void writeTo(ShardImageBuffer target) {
+        ConsumerGroupImageCodec.write(this, target);
+    }
+}

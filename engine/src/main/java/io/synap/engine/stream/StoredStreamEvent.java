@@ -1,0 +1,162 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.protocol.memory.RawMemory;
+
+/**
+ * An event in its chunk's block. Stateless flyweight over the event's address, which is valid under the shard's lock
+ * and until the next event is appended or removed.
+ *
+ * <pre>
+ *  0  u16  its start in the chunk's block
+ *  2  u16  its total length
+ *  4  u16  offset, relative to the chunk's first
+ *  6  u8   flags
+ *  7  u8   number of fields; 255 if there are more
+ *  8  u32  milliseconds of the id, relative to the chunk's first
+ * 12  u32  number of the id; 0 with WIDE_NUMBER
+ *     i64  number of the id, with WIDE_NUMBER
+ *     i64  time of the append, with OWN_TIME; else it is the same as the milliseconds of the id
+ *     i64  position in the order of the shard's appends, with CAUSAL
+ *     the fields, or with LARGE the i64 address of the large value that contains them
+ * </pre>
+ *
+ * The fields are read with a {@link EventFieldCursor}.
+ */
+public final class StoredStreamEvent {
+    static final int HEADER_BYTES = 16;
+    static final int HEADER_BYTES_MAX = HEADER_BYTES + 24;
+    /** If the fields have more bytes, they are stored as a large value. */
+    static final int INLINE_BYTES_MAX = 16 << 10;
+
+    static final int LARGE = 1;
+    static final int WIDE_NUMBER = 1 << 1;
+    static final int OWN_TIME = 1 << 2;
+    static final int CAUSAL = 1 << 3;
+    /** It has a key. */
+    static final int KEYED = 1 << 4;
+
+    static final int FIELDS_COUNTED_MAX = 254;
+
+    private StoredStreamEvent() {}
+
+    /** Its position in the room, from 0. */
+    public static long offset(long event) {
+        return EventChunk.baseOffset(block(event)) + RawMemory.getUnsignedShort(event + 4);
+    }
+
+    /** The milliseconds of its id, unsigned. */
+    public static long idMillis(long event) {
+        return EventChunk.baseMillis(block(event)) + (RawMemory.getInt(event + 8) & 0xffff_ffffL);
+    }
+
+    /** The sequence number of its id, unsigned. */
+    public static long idNumber(long event) {
+        return has(event, WIDE_NUMBER)
+                ? RawMemory.getLong(event + HEADER_BYTES)
+                : RawMemory.getInt(event + 12) & 0xffff_ffffL;
+    }
+
+    /** When it was appended, in milliseconds since 1970. */
+    public static long time(long event) {
+        return has(event, OWN_TIME)
+                ? RawMemory.getLong(event + HEADER_BYTES + (has(event, WIDE_NUMBER) ? 8 : 0))
+                : idMillis(event);
+    }
+
+    /** The size of all its fields in the format of {@link io.synap.protocol.operation.EventFields}. */
+    public static int fieldsLength(long event) {
+        return isLarge(event) ? LargeValueAllocator.length(pieces(event)) : length(event) - headLength(flags(event));
+    }
+
+    /** The number of fields. */
+    public static int fieldCount(long event) {
+        int counted = RawMemory.getUnsignedByte(event + 7);
+        if (counted <= FIELDS_COUNTED_MAX) {
+            return counted;
+        }
+        int count = 0;
+        EventFieldCursor cursor = new EventFieldCursor().of(event);
+        while (cursor.next()) {
+            count++;
+        }
+        return count;
+    }
+
+    /** Whether its fields are stored in pieces, see {@link ShardStreamStore#retainLarge}. */
+    public static boolean isLarge(long event) {
+        return has(event, LARGE);
+    }
+
+    /** Copies the fields of an event that is not large. */
+    public static void copyFields(long event, long target) {
+        RawMemory.copy(fields(event), target, fieldsLength(event));
+    }
+
+    /** The address of its fields; only if it is not large. */
+    static long fields(long event) {
+        return event + headLength(flags(event));
+    }
+
+    /** Its fields as a large value; only if it is large. */
+    static long pieces(long event) {
+        return RawMemory.getLong(fields(event));
+    }
+
+    /** Its position in the order of all appends in the shard; only for events with CAUSAL. */
+    static long place(long event) {
+        return RawMemory.getLong(fields(event) - 8);
+    }
+
+    static void setPlace(long event, long place) {
+        RawMemory.putLong(fields(event) - 8, place);
+    }
+
+    static int length(long event) {
+        return RawMemory.getUnsignedShort(event + 2);
+    }
+
+    static int flags(long event) {
+        return RawMemory.getUnsignedByte(event + 6);
+    }
+
+    static boolean has(long event, int flag) {
+        return (flags(event) & flag) != 0;
+    }
+
+    static int headLength(int flags) {
+        return HEADER_BYTES
+                + ((flags & WIDE_NUMBER) != 0 ? 8 : 0)
+                + ((flags & OWN_TIME) != 0 ? 8 : 0)
+                + ((flags & CAUSAL) != 0 ? 8 : 0);
+    }
+
+    /** Negative, 0 or positive if its id is less than, equal to or greater than this one. */
+    static int compareId(long event, long millis, long number) {
+        int byMillis = Long.compareUnsigned(idMillis(event), millis);
+        return byMillis != 0 ? byMillis : Long.compareUnsigned(idNumber(event), number);
+    }
+
+    /** The maximum size of an event with this many bytes of fields. */
+    static long bytesMax(int fieldsLength) {
+        long fields = fieldsLength > INLINE_BYTES_MAX
+                ? 8 + EventChunk.OVERHEAD_BYTES + LargeValueAllocator.bytes(fieldsLength)
+                : fieldsLength;
+        return HEADER_BYTES_MAX + EventChunk.SLOT_BYTES + fields;
+    }
+
+    /** Its logical size, which is the same on every copy. */
+    static long bytes(long event) {
+        long bytes = length(event) + (long) EventChunk.SLOT_BYTES;
+        return isLarge(event) ? bytes + LargeValueAllocator.bytes(LargeValueAllocator.length(pieces(event))) : bytes;
+    }
+
+    /** The event has moved to another position in the block. */
+    static void moved(long event, long block) {
+        RawMemory.putShort(event, (short) (event - block));
+    }
+
+    private static long block(long event) {
+        return event - RawMemory.getUnsignedShort(event);
+    }
+}

@@ -1,0 +1,425 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.image.ShardImageItemWriter;
+import io.synap.engine.image.MultiVersionValue;
+import io.synap.engine.index.NameTableEntry;
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.protocol.operation.EpochSequenceNumbers;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A room: finds its events by offset, id and time. Confined to its shard's lock. Addresses of events are valid until an
+ * event is appended or removed.
+ *
+ * <p>Offsets count up from 0 and are never reused. Ids are two unsigned numbers, milliseconds and a sequence number,
+ * and rise with the offsets. Removed events leave gaps, which all methods skip. Reading is done in slices: each call is
+ * limited and returns where to continue. Events that are removed in between are skipped too.
+ */
+public final class StreamRoom extends RoomChunks implements NameTableEntry {
+    /** The logical size of a room without its name and events. */
+    static final int OVERHEAD_BYTES = 352;
+
+    /**
+     * The retention settings; 0 means no limit.
+     *
+     * @param eventsMax the maximum number of events
+     * @param bytesMax the maximum size of the events in bytes
+     * @param ageMillisMax how long events are kept
+     * @param compacted whether an event replaces earlier ones with the same key, for events after this was switched on
+     */
+    public record Config(long eventsMax, long bytesMax, long ageMillisMax, boolean compacted) {
+        public static final Config UNBOUNDED = new Config(0, 0, 0, false);
+
+        boolean isBounded() {
+            return (eventsMax | bytesMax | ageMillisMax) != 0;
+        }
+    }
+
+    private final ShardStreamStore space;
+    private final MultiVersionValue<QualifiedRoomName> place;
+    /** Its number in the shard's table of rooms on this copy. */
+    final int number;
+
+    /** 0 until it is known, while an image is restored. */
+    long epoch;
+
+    long created;
+    long expiresAt;
+    Config config = Config.UNBOUNDED;
+    /** Events from this offset on are compacted, if the room is compacted. */
+    long compactedFrom;
+
+    long nextOffset;
+    /** Whether its last events may have been lost, so the next event must not reuse their offsets and ids. */
+    boolean skips;
+
+    long lastMillis;
+    long lastNumber;
+    long removedMillis;
+    long removedNumber;
+    long entriesAdded;
+    /** Events before this offset were removed because they were the oldest. */
+    long trimmedTo;
+
+    long length;
+    long bytes;
+    /** When its oldest event becomes too old, as in the index of deadlines; Long.MAX_VALUE if it is not there. */
+    long deadline = Long.MAX_VALUE;
+
+    @Nullable
+    RoomGroups groups;
+
+    @Nullable
+    CompactionKeyIndex keys;
+
+    StreamRoom(ShardStreamStore space, RoomTable table, byte[] name, int number) {
+        this.space = space;
+        this.place = new MultiVersionValue<>(new QualifiedRoomName(table, name));
+        this.number = number;
+    }
+
+    @Override
+    public byte[] name() {
+        return place.get().name;
+    }
+
+    public int database() {
+        return table().database.get();
+    }
+
+    /** When the room expires as a whole; 0 for never. */
+    public long expiresAt() {
+        return expiresAt;
+    }
+
+    /** Whether its deadline has passed. It stays in the state until an operation removes it. */
+    public boolean isExpired(long now) {
+        return expiresAt != 0 && expiresAt <= now;
+    }
+
+    void moveTo(RoomTable table, byte[] name) {
+        place.set(new QualifiedRoomName(table, name), space.units());
+    }
+
+    RoomTable table() {
+        return place.get().table;
+    }
+
+    /** The size of an item of the room with a body of this size. */
+    long itemBytes(long bodyBytes) {
+        return ShardImageBuffer.itemBytes(0, place.inImage(space.units()).name.length, bodyBytes);
+    }
+
+    /** Starts an item of the room or of one of its parts. */
+    ShardImageItemWriter beginItem(ShardImageBuffer target, byte type) {
+        QualifiedRoomName then = place.inImage(space.units());
+        ShardImageItemWriter body = target.begin(0, type, then.name);
+        target.database(then.table.database.inImage(space.units()));
+        return body;
+    }
+
+    /** Distinguishes the room from other rooms that had its name: a shard never uses an epoch twice. */
+    public long epoch() {
+        return epoch;
+    }
+
+    /** When it was created, in milliseconds since 1970. */
+    public long created() {
+        return created;
+    }
+
+    public Config config() {
+        return config;
+    }
+
+    /** Its shared groups; null if it has none. */
+    public @Nullable RoomGroups groups() {
+        return groups;
+    }
+
+    /** Whether a group protects some of its events from retention. */
+    public boolean hasProtectedEvents() {
+        RoomGroups present = groups;
+        return present != null && (present.protectedOffset() < nextOffset || present.nextProtectedDead(0) >= 0);
+    }
+
+    /** The offset of the oldest event; {@link #nextOffset} if there is none. */
+    public long firstOffset() {
+        return chunkCount() == 0 ? nextOffset : StoredStreamEvent.offset(chunk(0).firstEvent());
+    }
+
+    /** The offset after the last event. The next event gets it, unless events may have been lost in between. */
+    public long nextOffset() {
+        return nextOffset;
+    }
+
+    /** The offset that an event would get now. */
+    public long appendOffset() {
+        return skips ? nextOffset + EpochSequenceNumbers.SKIPPED : nextOffset;
+    }
+
+    /** How many events got an offset from this one on, including removed ones. */
+    public long countFrom(long offset) {
+        return offset >= nextOffset ? 0 : EpochSequenceNumbers.count(Math.max(offset, firstOffset()), nextOffset);
+    }
+
+    /** How many events exist from this offset on. */
+    long lengthFrom(long offset) {
+        if (length == countFrom(firstOffset())) {
+            return countFrom(offset);
+        }
+        int at = chunkOf(offset);
+        int before = chunk(at).ceiling(offset);
+        // Groups are usually near one of the ends.
+        boolean isEarly = at < chunkCount() / 2;
+        long others = 0;
+        for (int other = isEarly ? 0 : at + 1; other < (isEarly ? at : chunkCount()); other++) {
+            others += chunk(other).count();
+        }
+        return isEarly ? length - others - before : others + chunk(at).count() - before;
+    }
+
+    /**
+     * Whether the room ever had an event with this offset, even if it was removed. The result is false for events that
+     * were lost in a crash, and for an event that was removed individually and was the last one before a crash.
+     */
+    public boolean had(long offset) {
+        if (offset < 0 || offset >= nextOffset) {
+            return false;
+        }
+        if (offset < trimmedTo) {
+            return true;
+        }
+        long there = ceiling(offset);
+        return EpochSequenceNumbers.isUnbroken(offset, there < 0 ? nextOffset - 1 : there);
+    }
+
+    /**
+     * The offset after the last event that retention or a trim has removed; 0 if there was none. Events missing from
+     * there on were removed individually, or replaced by a later event with the same key.
+     */
+    public long trimmedTo() {
+        return trimmedTo;
+    }
+
+    /** The globally unique name of an event in this room: {@code room:epoch:offset}. */
+    public byte[] eventName(long offset) {
+        byte[] name = name();
+        byte[] rest = (":" + epoch + ":" + offset).getBytes(StandardCharsets.US_ASCII);
+        byte[] whole = Arrays.copyOf(name, name.length + rest.length);
+        System.arraycopy(rest, 0, whole, name.length, rest.length);
+        return whole;
+    }
+
+    /** The number of events. */
+    public long length() {
+        return length;
+    }
+
+    /** The size of the events, as retention counts it. */
+    public long bytes() {
+        return bytes;
+    }
+
+    /** The milliseconds of the highest id ever used; 0-0 if there was none. */
+    public long lastIdMillis() {
+        return lastMillis;
+    }
+
+    public long lastIdNumber() {
+        return lastNumber;
+    }
+
+    /** The milliseconds of the highest id of an event that was removed individually; 0-0 if there was none. */
+    public long removedIdMillis() {
+        return removedMillis;
+    }
+
+    public long removedIdNumber() {
+        return removedNumber;
+    }
+
+    /** How many events were ever added, or the number that was set instead. */
+    public long entriesAdded() {
+        return entriesAdded;
+    }
+
+    /** The oldest event; 0 if there is none. */
+    public long firstEvent() {
+        return chunkCount() == 0 ? 0 : chunk(0).firstEvent();
+    }
+
+    /** The newest event; 0 if there is none. */
+    public long lastEvent() {
+        return chunkCount() == 0 ? 0 : chunk(chunkCount() - 1).lastEvent();
+    }
+
+    /** The event with this key in a compacted room; 0 if there is none. */
+    public long eventWithKey(long key, int length) {
+        return keys == null ? 0 : keys.find(this, key, length);
+    }
+
+    /** The event with this offset; 0 if there is none. */
+    public long event(long offset) {
+        int at = chunkOf(offset);
+        if (at < 0) {
+            return 0;
+        }
+        return chunk(at).find(offset);
+    }
+
+    /** The lowest offset of an event that is not below this one; -1 if there is none. */
+    public long ceiling(long offset) {
+        int at = Math.max(0, chunkOf(offset));
+        for (; at < chunkCount(); at++) {
+            EventChunk chunk = chunk(at);
+            int place = chunk.ceiling(offset);
+            if (place < chunk.count()) {
+                return StoredStreamEvent.offset(chunk.event(place));
+            }
+        }
+        return -1;
+    }
+
+    /** The highest offset of an event that is not above this one; -1 if there is none. */
+    public long floor(long offset) {
+        int at = chunkOf(offset);
+        if (at < 0) {
+            return -1;
+        }
+        EventChunk chunk = chunk(at);
+        int place = chunk.ceiling(offset);
+        if (place < chunk.count() && StoredStreamEvent.offset(chunk.event(place)) == offset) {
+            return offset;
+        }
+        return place > 0 ? StoredStreamEvent.offset(chunk.event(place - 1)) : lastOffsetBefore(at);
+    }
+
+    /** The offset of the first event whose id is not below this one; -1 if there is none. */
+    public long ceilingOfId(long millis, long number) {
+        int at = Math.max(0, chunkOfId(millis, number));
+        for (; at < chunkCount(); at++) {
+            EventChunk chunk = chunk(at);
+            int place = chunk.ceilingOfId(millis, number);
+            if (place < chunk.count()) {
+                return StoredStreamEvent.offset(chunk.event(place));
+            }
+        }
+        return -1;
+    }
+
+    /** The offset of the last event whose id is not above this one; -1 if there is none. */
+    public long floorOfId(long millis, long number) {
+        int at = chunkOfId(millis, number);
+        if (at < 0) {
+            return -1;
+        }
+        EventChunk chunk = chunk(at);
+        int place = chunk.ceilingOfId(millis, number);
+        if (place < chunk.count() && StoredStreamEvent.compareId(chunk.event(place), millis, number) == 0) {
+            return StoredStreamEvent.offset(chunk.event(place));
+        }
+        return place > 0 ? StoredStreamEvent.offset(chunk.event(place - 1)) : lastOffsetBefore(at);
+    }
+
+    /** The offset of the first event that was appended at this time or later; -1 if there is none. */
+    public long ceilingOfTime(long time) {
+        int low = 0;
+        int high = chunkCount();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (StoredStreamEvent.time(chunk(middle).lastEvent()) < time) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        if (low == chunkCount()) {
+            return -1;
+        }
+        EventChunk chunk = chunk(low);
+        return StoredStreamEvent.offset(chunk.event(chunk.ceilingOfTime(time)));
+    }
+
+    /**
+     * Passes events to the sink in order, from one offset to another, both inclusive. It stops after {@code most}
+     * events, or when their size reaches {@code bytesMost}.
+     *
+     * @return the offset to continue from, or -1 if there are no more events up to the current end
+     */
+    public long read(long from, long to, int most, long bytesMost, ValueSink sink) {
+        int left = most;
+        long bytesLeft = bytesMost;
+        for (int at = Math.max(0, chunkOf(from)); at < chunkCount(); at++) {
+            EventChunk chunk = chunk(at);
+            int count = chunk.count();
+            for (int place = chunk.ceiling(from); place < count; place++) {
+                long event = chunk.event(place);
+                long offset = StoredStreamEvent.offset(event);
+                if (offset > to) {
+                    return -1;
+                }
+                if (left == 0 || bytesLeft <= 0) {
+                    return offset;
+                }
+                left--;
+                bytesLeft -= readBytes(event);
+                sink.value(event);
+            }
+        }
+        return -1;
+    }
+
+    /** Like {@link #read}, but backwards: from an offset down to another, both inclusive. */
+    public long readBack(long from, long to, int most, long bytesMost, ValueSink sink) {
+        int left = most;
+        long bytesLeft = bytesMost;
+        for (int at = chunkOf(from); at >= 0; at--) {
+            EventChunk chunk = chunk(at);
+            int place = chunk.ceiling(from);
+            if (place == chunk.count() || StoredStreamEvent.offset(chunk.event(place)) > from) {
+                place--;
+            }
+            for (; place >= 0; place--) {
+                long event = chunk.event(place);
+                long offset = StoredStreamEvent.offset(event);
+                if (offset < to) {
+                    return -1;
+                }
+                if (left == 0 || bytesLeft <= 0) {
+                    return offset;
+                }
+                left--;
+                bytesLeft -= readBytes(event);
+                sink.value(event);
+            }
+        }
+        return -1;
+    }
+
+    private static long readBytes(long event) {
+        return StoredStreamEvent.isLarge(event) ? LargeValueAllocator.length(StoredStreamEvent.pieces(event)) : StoredStreamEvent.length(event);
+    }
+
+    private long lastOffsetBefore(int chunk) {
+        return chunk == 0 ? -1 : StoredStreamEvent.offset(chunk(chunk - 1).lastEvent());
+    }
+
+    ShardStreamStore space() {
+        return space;
+    }
+
+    @Override
+    protected long imageBytes() {
+        return RoomImageCodec.bytes(this);
+    }
+
+    @Override
+    protected void writeTo(ShardImageBuffer target) {
+        RoomImageCodec.write(this, target);
+    }
+}

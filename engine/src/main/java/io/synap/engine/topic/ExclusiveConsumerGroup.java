@@ -1,0 +1,434 @@
+package io.synap.engine.topic;
+
+import io.synap.engine.assignment.PartitionAssignor;
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.image.ShardImageItemWriter;
+import io.synap.engine.index.NameTableEntry;
+import io.synap.engine.memory.KeyHash;
+import io.synap.protocol.TopicPartitioner;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.TopicOperation.CreateGroup;
+import io.synap.protocol.operation.TopicOperation.PartitionOffset;
+import io.synap.protocol.operation.TopicOperation.Source;
+import io.synap.protocol.operation.TopicOperation.Strategy;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An exclusive group: its members, the owner of each partition in the current generation, and the committed offsets.
+ * Confined to its shard's lock.
+ *
+ * <p>A partition has no owner only if the group has no members. Until the previous owner has released a partition, it
+ * is the holder: the new owner may not read the partition yet, and the holder may still commit.
+ */
+final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableEntry {
+    private static final int FIXED_BODY_BYTES = 1 + 4 + 4 + 1 + 8 + 8 + 8 + 8 + 4 + 1;
+    private static final int MEMBER_BODY_BYTES = 4 + 8 + 8 + 8;
+    private static final int PARTITION_BODY_BYTES = 4 + 8;
+    private static final int OVERHEAD_BYTES = 352;
+    private static final int MEMBER_OVERHEAD_BYTES = 224;
+    private static final int PARTITION_BYTES = 16;
+
+    private final byte[] name;
+    private final Source source;
+    private final Bytes sourceName;
+    private final Strategy strategy;
+    private final long sessionTimeoutMillis;
+    private final long createdMillis;
+    private final TreeMap<byte[], ConsumerGroupMember> members = new TreeMap<>(Arrays::compareUnsigned);
+    private final @Nullable ConsumerGroupMember[] owners;
+    /** For each partition the member that lost it and has not released it yet. */
+    private final @Nullable ConsumerGroupMember[] holders;
+
+    private final long[] committed;
+    private long generation;
+    /** Whether the last generations may have been lost, so the next one must not reuse their numbers. */
+    private boolean skips;
+    /** When the generation started, in milliseconds since 1970; 0 before the first one. */
+    private long assignedMillis;
+    /** The logical size of the members. */
+    private long memberBytes;
+
+    private ExclusiveConsumerGroup(
+            byte[] name,
+            Source source,
+            Bytes sourceName,
+            int partitions,
+            Strategy strategy,
+            long sessionTimeoutMillis,
+            long createdMillis) {
+        this.name = name;
+        this.source = source;
+        this.sourceName = sourceName;
+        this.strategy = strategy;
+        this.sessionTimeoutMillis = sessionTimeoutMillis;
+        this.createdMillis = createdMillis;
+        this.owners = new ConsumerGroupMember[partitions];
+        this.holders = new ConsumerGroupMember[partitions];
+        this.committed = new long[partitions];
+        Arrays.fill(committed, ExclusiveGroupState.NONE);
+    }
+
+    static ExclusiveConsumerGroup create(CreateGroup create, long now) {
+        return new ExclusiveConsumerGroup(
+                create.group().toArray(),
+                create.source(),
+                create.sourceName(),
+                create.partitions(),
+                create.strategy(),
+                create.sessionTimeoutMillis(),
+                now);
+    }
+
+    @Override
+    public byte[] name() {
+        return name;
+    }
+
+    Collection<ConsumerGroupMember> members() {
+        return members.values();
+    }
+
+    @Nullable
+    ConsumerGroupMember member(Bytes id) {
+        return members.get(id.toArray());
+    }
+
+    long generation() {
+        return generation;
+    }
+
+    /** Adds a member; the caller must assign the partitions again. */
+    ConsumerGroupMember add(byte[] id, long timeoutMillis, long number, long now, boolean releases) {
+        long timeout = timeoutMillis == 0 ? sessionTimeoutMillis : timeoutMillis;
+        ConsumerGroupMember member = new ConsumerGroupMember(this, id, timeout, number, now + timeout);
+        member.releases = releases;
+        put(member);
+        return member;
+    }
+
+    /** The size of a member with an id of this length. */
+    static long memberBytes(int idLength) {
+        return MEMBER_OVERHEAD_BYTES + (long) idLength;
+    }
+
+    /** Replaces a member by another with the same id, which takes over its partitions. */
+    void replace(ConsumerGroupMember before, ConsumerGroupMember next) {
+        memberBytes -= memberBytes(before.id.length);
+        for (int partition = 0; partition < owners.length; partition++) {
+            owners[partition] = before.equals(owners[partition]) ? next : owners[partition];
+            holders[partition] = before.equals(holders[partition]) ? next : holders[partition];
+        }
+    }
+
+    /**
+     * Releases the partitions that a member lost; returns whether there were any. Then the partitions must be assigned
+     * again, because the new owners have not read them yet.
+     */
+    boolean release(ConsumerGroupMember member) {
+        boolean any = false;
+        for (int partition = 0; partition < holders.length; partition++) {
+            if (member.equals(holders[partition])) {
+                holders[partition] = null;
+                owners[partition] = null;
+                any = true;
+            }
+        }
+        return any;
+    }
+
+    private void put(ConsumerGroupMember member) {
+        members.put(member.id, member);
+        memberBytes += memberBytes(member.id.length);
+    }
+
+    /** Removes a member; the caller must assign the partitions again. */
+    void remove(ConsumerGroupMember member) {
+        members.remove(member.id);
+        memberBytes -= memberBytes(member.id.length);
+        for (int partition = 0; partition < owners.length; partition++) {
+            if (member.equals(owners[partition])) {
+                owners[partition] = null;
+            }
+        }
+        var _ = release(member);
+    }
+
+    void skip() {
+        skips = true;
+    }
+
+    /** Starts a new generation with a new assignment. */
+    void assign(long now) {
+        generation += skips ? EpochSequenceNumbers.SKIPPED + 1 : 1;
+        skips = false;
+        assignedMillis = now;
+        List<ConsumerGroupMember> sorted = number();
+        int[] before = indexes(owners);
+        int[] after = PartitionAssignor.assign(strategy, sorted.size(), before);
+        for (int partition = 0; partition < after.length; partition++) {
+            own(partition, after[partition] == PartitionAssignor.NO_OWNER ? null : sorted.get(after[partition]));
+        }
+    }
+
+    private void own(int partition, @Nullable ConsumerGroupMember next) {
+        ConsumerGroupMember last = owners[partition];
+        ConsumerGroupMember holder = holders[partition];
+        if (holder == null && last != null && last.releases && !last.equals(next)) {
+            holders[partition] = last;
+        } else if (holder != null && holder.equals(next)) {
+            holders[partition] = null;
+        }
+        owners[partition] = next;
+    }
+
+    /** The member that may commit offsets of a partition. */
+    private @Nullable ConsumerGroupMember reader(int partition) {
+        ConsumerGroupMember holder = holders[partition];
+        return holder == null ? owners[partition] : holder;
+    }
+
+    /** Sets the indexes of the members. */
+    private List<ConsumerGroupMember> number() {
+        List<ConsumerGroupMember> sorted = new ArrayList<>(members.values());
+        for (int index = 0; index < sorted.size(); index++) {
+            sorted.get(index).index = index;
+        }
+        return sorted;
+    }
+
+    private static int[] indexes(@Nullable ConsumerGroupMember[] byPartition) {
+        int[] indexes = new int[byPartition.length];
+        for (int partition = 0; partition < indexes.length; partition++) {
+            ConsumerGroupMember member = byPartition[partition];
+            indexes[partition] = member == null ? PartitionAssignor.NO_OWNER : member.index;
+        }
+        return indexes;
+    }
+
+    /** Why the member may not commit these offsets in this generation; null if it may. */
+    @Nullable
+    ErrorCode commitError(ConsumerGroupMember member, long ofGeneration, List<PartitionOffset> offsets) {
+        if (ofGeneration != generation) {
+            return ErrorCode.STALE_GENERATION;
+        }
+        ErrorCode wrong = offsetsError(offsets);
+        if (wrong != null) {
+            return wrong;
+        }
+        for (PartitionOffset each : offsets) {
+            if (!member.equals(reader(each.partition()))) {
+                return ErrorCode.PARTITION_NOT_ASSIGNED;
+            }
+        }
+        return null;
+    }
+
+    /** Why these offsets may not be committed without a member; null if they may. */
+    @Nullable
+    ErrorCode commitError(List<PartitionOffset> offsets) {
+        return members.isEmpty() ? offsetsError(offsets) : ErrorCode.MEMBER_NOT_FOUND;
+    }
+
+    /** Why these offsets are invalid for this group; null if they are valid. */
+    @Nullable
+    ErrorCode offsetsError(List<PartitionOffset> offsets) {
+        for (PartitionOffset each : offsets) {
+            if (each.partition() < 0 || each.partition() >= committed.length) {
+                return ErrorCode.PARTITION_NOT_FOUND;
+            }
+            if (each.offset() < 0) {
+                return ErrorCode.OFFSET_OUT_OF_RANGE;
+            }
+        }
+        return offsets.isEmpty() ? ErrorCode.INVALID_ARGUMENT : null;
+    }
+
+    void commit(List<PartitionOffset> offsets) {
+        offsets.forEach(each -> committed[each.partition()] = each.offset());
+    }
+
+    long usedBytes() {
+        return OVERHEAD_BYTES
+                + (long) name.length
+                + sourceName.length()
+                + (long) PARTITION_BYTES * committed.length
+                + memberBytes;
+    }
+
+    ExclusiveGroupState state() {
+        Map<ConsumerGroupMember, List<Integer>> owned = new HashMap<>();
+        Map<ConsumerGroupMember, List<Integer>> revoked = new HashMap<>();
+        for (int partition = 0; partition < owners.length; partition++) {
+            ConsumerGroupMember reader = reader(partition);
+            if (reader != null) {
+                Map<ConsumerGroupMember, List<Integer>> kind = holders[partition] == null ? owned : revoked;
+                kind.computeIfAbsent(reader, first -> new ArrayList<>()).add(partition);
+            }
+        }
+        List<ExclusiveGroupState.MemberState> states = new ArrayList<>(members.size());
+        for (ConsumerGroupMember member : members.values()) {
+            states.add(new ExclusiveGroupState.MemberState(
+                    Bytes.of(member.id),
+                    member.sessionTimeoutMillis,
+                    member.deadline,
+                    member.releases ? member.number : 0,
+                    List.copyOf(owned.getOrDefault(member, List.of())),
+                    List.copyOf(revoked.getOrDefault(member, List.of()))));
+        }
+        return new ExclusiveGroupState(
+                Bytes.of(name),
+                source,
+                sourceName,
+                strategy,
+                sessionTimeoutMillis,
+                generation,
+                assignedMillis,
+                List.copyOf(states),
+                Arrays.stream(committed).boxed().toList(),
+                createdMillis);
+    }
+
+    boolean reads(Source kind, Set<Bytes> names) {
+        return source == kind && names.contains(sourceName);
+    }
+
+    Bytes sourceName() {
+        return sourceName;
+    }
+
+    long digest(long from) {
+        var _ = number();
+        long digest = DigestMixer.mix(DigestMixer.mix(from, name), sourceName.toArray());
+        digest = KeyHash.mix(digest, source.code());
+        digest = KeyHash.mix(digest, strategy.code());
+        digest = KeyHash.mix(digest, sessionTimeoutMillis);
+        digest = KeyHash.mix(digest, createdMillis);
+        digest = KeyHash.mix(digest, generation);
+        digest = KeyHash.mix(digest, skips ? 1 : 0);
+        digest = KeyHash.mix(digest, assignedMillis);
+        for (ConsumerGroupMember member : members.values()) {
+            digest = DigestMixer.mix(digest, member.id);
+            digest = KeyHash.mix(digest, member.sessionTimeoutMillis);
+            digest = KeyHash.mix(digest, member.number);
+            digest = KeyHash.mix(digest, member.deadline);
+            digest = KeyHash.mix(digest, member.releases ? 1 : 0);
+        }
+        int[] indexes = indexes(owners);
+        int[] holding = indexes(holders);
+        for (int partition = 0; partition < indexes.length; partition++) {
+            digest = KeyHash.mix(digest, indexes[partition]);
+            digest = KeyHash.mix(digest, holding[partition]);
+            digest = KeyHash.mix(digest, committed[partition]);
+        }
+        return digest;
+    }
+
+    @Override
+    protected long imageBytes() {
+        long ids = 0;
+        for (byte[] id : members.keySet()) {
+            ids += id.length;
+        }
+        long body = FIXED_BODY_BYTES
+                + (long) sourceName.length()
+                + (long) MEMBER_BODY_BYTES * members.size()
+                + ids
+                + (long) PARTITION_BODY_BYTES * committed.length
+                + (anyReleases() ? (long) members.size() + (long) Integer.BYTES * committed.length : 0);
+        return ShardImageBuffer.itemBytes(0, name.length, body);
+    }
+
+    @Override
+    protected void writeTo(ShardImageBuffer target) {
+        ShardImageItemWriter body = target.begin(0, OperationType.TOPIC_GROUP_ITEM, name)
+                .putByte(source.code())
+                .putBytes(sourceName.toArray())
+                .putInt(committed.length)
+                .putByte(strategy.code())
+                .putLong(sessionTimeoutMillis)
+                .putLong(createdMillis)
+                .putLong(generation)
+                .putLong(assignedMillis)
+                .putInt(members.size());
+        for (ConsumerGroupMember member : number()) {
+            body.putBytes(member.id)
+                    .putLong(member.sessionTimeoutMillis)
+                    .putLong(member.number)
+                    .putLong(member.deadline);
+        }
+        int[] indexes = indexes(owners);
+        for (int partition = 0; partition < indexes.length; partition++) {
+            body.putInt(indexes[partition]).putLong(committed[partition]);
+        }
+        body.putByte(skips ? 1 : 0);
+        if (anyReleases()) {
+            members.values().forEach(member -> body.putByte(member.releases ? 1 : 0));
+            for (int holder : indexes(holders)) {
+                body.putInt(holder);
+            }
+        }
+        target.end(body);
+    }
+
+    private boolean anyReleases() {
+        return members.values().stream().anyMatch(member -> member.releases);
+    }
+
+    /** Reads a group from an item of an image. */
+    static ExclusiveConsumerGroup read(byte[] name, OperationBodyReader body) {
+        Source source = Source.of(body.getByte());
+        Bytes sourceName = Bytes.of(body.array());
+        int partitions = body.getInt();
+        check(partitions > 0 && partitions <= TopicPartitioner.COUNT_MAX, "it has " + partitions + " partitions");
+        Strategy strategy = Strategy.of(body.getByte());
+        ExclusiveConsumerGroup group = new ExclusiveConsumerGroup(name, source, sourceName, partitions, strategy, body.getLong(), body.getLong());
+        group.generation = body.getLong();
+        group.assignedMillis = body.getLong();
+        int count = body.getInt();
+        for (int i = 0; i < count; i++) {
+            group.put(new ConsumerGroupMember(group, body.array(), body.getLong(), body.getLong(), body.getLong()));
+        }
+        check(group.members.size() == count, "a member occurs twice");
+        List<ConsumerGroupMember> sorted = group.number();
+        for (int partition = 0; partition < partitions; partition++) {
+            int owner = body.getInt();
+            check(owner >= PartitionAssignor.NO_OWNER && owner < count, "the owner of a partition is not a member");
+            group.owners[partition] = owner == PartitionAssignor.NO_OWNER ? null : sorted.get(owner);
+            group.committed[partition] = body.getLong();
+        }
+        // Images of earlier versions end here.
+        group.skips = body.hasMore() && body.getByte() != 0;
+        if (body.hasMore()) {
+            group.readReleases(sorted, body);
+        }
+        return group;
+    }
+
+    private void readReleases(List<ConsumerGroupMember> sorted, OperationBodyReader body) {
+        sorted.forEach(member -> member.releases = body.getByte() != 0);
+        for (int partition = 0; partition < holders.length; partition++) {
+            int holder = body.getInt();
+            check(holder >= PartitionAssignor.NO_OWNER && holder < sorted.size(), "the holder of a partition is not a member");
+            holders[partition] = holder == PartitionAssignor.NO_OWNER ? null : sorted.get(holder);
+        }
+    }
+
+    private static void check(boolean holds, String complaint) {
+        if (!holds) {
+            throw new IllegalStateException("an item of a group is wrong: " + complaint);
+        }
+    }
+}

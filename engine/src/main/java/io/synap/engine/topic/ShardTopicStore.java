@@ -1,0 +1,485 @@
+package io.synap.engine.topic;
+
+import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.SingleWriterCounter;
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.index.NameTable;
+import io.synap.engine.index.NameTableEntry;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.TopicCodec;
+import io.synap.protocol.operation.TopicOperation;
+import io.synap.protocol.operation.TopicOperation.Commit;
+import io.synap.protocol.operation.TopicOperation.CreateGroup;
+import io.synap.protocol.operation.TopicOperation.CreateTopic;
+import io.synap.protocol.operation.TopicOperation.Join;
+import io.synap.protocol.operation.TopicOperation.ResetOffsets;
+import io.synap.protocol.operation.TopicOperation.Source;
+import io.synap.protocol.state.DigestSample;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The topics and exclusive groups of a shard. Confined to its shard's lock, except the counts.
+ *
+ * <p>Topics and groups are small objects on the heap, so their number is limited when they are created. A group belongs
+ * to the slot of its own name, not of its topic's. So creating a group requires the locks of both shards.
+ *
+ * <p>A session ends only when time is advanced past its deadline. Until then it is a member, and it may commit, because
+ * no other member has received its partitions.
+ */
+public final class ShardTopicStore implements DataTypeStore {
+    private final CopyOnWriteUnitRegistry units;
+    private final NameTable<TopicMetadata> topics;
+    private final NameTable<ExclusiveConsumerGroup> groups;
+    /** All members of all groups, ordered by the end of their sessions. */
+    private final TreeSet<ConsumerGroupMember> sessions = new TreeSet<>(ConsumerGroupMember.BY_DEADLINE);
+
+    private final Map<Bytes, Integer> partitionCounts = new ConcurrentHashMap<>();
+    private final SingleWriterCounter usedBytes = new SingleWriterCounter();
+    private final SingleWriterCounter topicCount = new SingleWriterCounter();
+    private final SingleWriterCounter groupCount = new SingleWriterCounter();
+
+    public ShardTopicStore(Parts parts) {
+        units = parts.units();
+        topics = new NameTable<>(parts.hashSeed());
+        groups = new NameTable<>(parts.hashSeed());
+    }
+
+    /** The number of topics. From any thread. */
+    public long topicCount() {
+        return topicCount.get();
+    }
+
+    /** The number of partitions of a topic; 0 if there is no such topic. From any thread. */
+    public int partitionCount(Bytes topic) {
+        return partitionCounts.getOrDefault(topic, 0);
+    }
+
+    /** The number of groups. From any thread. */
+    public long groupCount() {
+        return groupCount.get();
+    }
+
+    /** The topic with this name, null if there is none. */
+    public @Nullable TopicState topic(long name, int length) {
+        TopicMetadata topic = topics.find(name, length);
+        return topic == null ? null : topic.state();
+    }
+
+    /** The group with this name, null if there is none. */
+    public @Nullable ExclusiveGroupState group(long name, int length) {
+        ExclusiveConsumerGroup group = groups.find(name, length);
+        return group == null ? null : group.state();
+    }
+
+    /**
+     * At most this many names of topics that follow a name, in the unsigned order of names; null starts with the first.
+     */
+    public List<Bytes> topicNames(byte @Nullable [] after, int most) {
+        return topicNames(after, most, name -> true);
+    }
+
+    /** As {@link #topicNames(byte[], int)}, of those whose name is accepted. */
+    public List<Bytes> topicNames(byte @Nullable [] after, int most, Predicate<byte[]> accepted) {
+        return first(topics.after(after), most, topic -> accepted.test(topic.name()));
+    }
+
+    /**
+     * At most this many names of groups that follow a name, in the unsigned order of names; null starts with the first.
+     */
+    public List<Bytes> groupNames(byte @Nullable [] after, int most) {
+        return groupNames(after, most, name -> true);
+    }
+
+    /** As {@link #groupNames(byte[], int)}, of those whose name is accepted, and that of their topic or room too. */
+    public List<Bytes> groupNames(byte @Nullable [] after, int most, Predicate<byte[]> accepted) {
+        return first(
+                groups.after(after),
+                most,
+                group -> accepted.test(group.name())
+                        && accepted.test(group.sourceName().toArray()));
+    }
+
+    /** The names of groups that read one of these topics or rooms, in the unsigned order of names. */
+    public List<Bytes> groupsOf(Source source, Set<Bytes> names) {
+        List<Bytes> readers = new ArrayList<>();
+        for (ExclusiveConsumerGroup group : groups.all()) {
+            if (group.reads(source, names)) {
+                readers.add(Bytes.of(group.name()));
+            }
+        }
+        return readers;
+    }
+
+    /** The names of the rooms that groups read. */
+    public List<Bytes> roomsOfGroups() {
+        return StreamSupport.stream(groups.all().spliterator(), false)
+                .filter(group -> group.reads(Source.ROOM, Set.of(group.sourceName())))
+                .map(ExclusiveConsumerGroup::sourceName)
+                .toList();
+    }
+
+    private static <T extends NameTableEntry> List<Bytes> first(Iterable<T> all, int most, Predicate<T> wanted) {
+        List<Bytes> names = new ArrayList<>();
+        for (T each : all) {
+            if (names.size() == most) {
+                break;
+            }
+            if (wanted.test(each)) {
+                names.add(Bytes.of(each.name()));
+            }
+        }
+        return names;
+    }
+
+    /**
+     * Executes an operation. For operations on a group, the outcome's number is the group's generation afterwards. The
+     * sink receives nothing.
+     */
+    @Override
+    public void execute(long operation, long sequence, long now, OperationOutcome outcome, ValueSink sink) {
+        long name = EncodedOperation.key(operation);
+        int length = EncodedOperation.keyLength(operation);
+        TopicOperation decoded = TopicCodec.decode(operation);
+        if (decoded instanceof TopicOperation.ResumeSessions && sessions.isEmpty()) {
+            return;
+        }
+        ErrorCode error = switch (decoded) {
+            case CreateTopic create -> create(create, name, length, now);
+            case TopicOperation.DeleteTopic ignored -> deleteTopic(name, length);
+            case CreateGroup create -> create(create, name, length, now);
+            case TopicOperation.DeleteGroup ignored -> deleteGroup(name, length);
+            case Join join -> onGroup(name, length, outcome, group -> join(group, join, sequence, now));
+            case TopicOperation.Leave leave ->
+                onGroup(name, length, outcome, group -> leave(group, leave.member(), now));
+            case TopicOperation.Heartbeat heartbeat ->
+                onGroup(name, length, outcome, group -> heartbeat(group, heartbeat.member(), now));
+            case Commit commit -> onGroup(name, length, outcome, group -> commit(group, commit, now));
+            case ResetOffsets reset -> onGroup(name, length, outcome, group -> reset(group, reset, now));
+            case TopicOperation.ResumeSessions ignored -> resume(now);
+        };
+        if (error == null) {
+            outcome.applied(0);
+        } else {
+            outcome.rejected(error, 0);
+        }
+    }
+
+    @Override
+    public long growth(long operation, long now) {
+        long name = EncodedOperation.key(operation);
+        int length = EncodedOperation.keyLength(operation);
+        return switch (TopicCodec.decode(operation)) {
+            case CreateTopic create ->
+                topics.find(name, length) != null
+                        ? 0
+                        : new TopicMetadata(create.topic().toArray(), create.partitions(), now).usedBytes();
+            case CreateGroup create ->
+                groups.find(name, length) != null
+                        ? 0
+                        : ExclusiveConsumerGroup.create(create, now).usedBytes();
+            case Join join -> {
+                ExclusiveConsumerGroup group = groups.find(name, length);
+                yield group == null || group.member(join.member()) != null
+                        ? 0
+                        : ExclusiveConsumerGroup.memberBytes(join.member().length());
+            }
+            case TopicOperation.DeleteTopic ignored -> 0;
+            case TopicOperation.DeleteGroup ignored -> 0;
+            case TopicOperation.Leave ignored -> 0;
+            case TopicOperation.Heartbeat ignored -> 0;
+            case Commit ignored -> 0;
+            case ResetOffsets ignored -> 0;
+            case TopicOperation.ResumeSessions ignored -> 0;
+        };
+    }
+
+    private interface OnGroup {
+        /** Why the operation is refused; null if it was executed. */
+        @Nullable
+        ErrorCode execute(ExclusiveConsumerGroup group);
+    }
+
+    private @Nullable ErrorCode onGroup(long name, int length, OperationOutcome outcome, OnGroup action) {
+        ExclusiveConsumerGroup group = groups.find(name, length);
+        if (group == null) {
+            return ErrorCode.GROUP_NOT_FOUND;
+        }
+        long before = group.usedBytes();
+        ErrorCode error = action.execute(group);
+        if (error == null) {
+            usedBytes.add(group.usedBytes() - before);
+            outcome.number(group.generation());
+        }
+        return error;
+    }
+
+    private @Nullable ErrorCode create(CreateTopic create, long name, int length, long now) {
+        if (topics.find(name, length) != null) {
+            return ErrorCode.TOPIC_EXISTS;
+        }
+        add(new TopicMetadata(create.topic().toArray(), create.partitions(), now));
+        return null;
+    }
+
+    private void add(TopicMetadata topic) {
+        topics.add(topic);
+        partitionCounts.put(Bytes.of(topic.name), topic.partitions);
+        units.add(topic);
+        topicCount.add(1);
+        usedBytes.add(topic.usedBytes());
+    }
+
+    private @Nullable ErrorCode deleteTopic(long name, int length) {
+        TopicMetadata topic = topics.find(name, length);
+        if (topic == null) {
+            return ErrorCode.TOPIC_NOT_FOUND;
+        }
+        units.beforeChange(topic);
+        units.remove(topic);
+        topics.remove(topic);
+        partitionCounts.remove(Bytes.of(topic.name));
+        topicCount.add(-1);
+        usedBytes.add(-topic.usedBytes());
+        return null;
+    }
+
+    private @Nullable ErrorCode create(CreateGroup create, long name, int length, long now) {
+        if (groups.find(name, length) != null) {
+            return ErrorCode.GROUP_EXISTS;
+        }
+        add(ExclusiveConsumerGroup.create(create, now));
+        return null;
+    }
+
+    private void add(ExclusiveConsumerGroup group) {
+        groups.add(group);
+        units.add(group);
+        sessions.addAll(group.members());
+        groupCount.add(1);
+        usedBytes.add(group.usedBytes());
+    }
+
+    private @Nullable ErrorCode deleteGroup(long name, int length) {
+        ExclusiveConsumerGroup group = groups.find(name, length);
+        if (group == null) {
+            return ErrorCode.GROUP_NOT_FOUND;
+        }
+        units.beforeChange(group);
+        units.remove(group);
+        group.members().forEach(sessions::remove);
+        groups.remove(group);
+        groupCount.add(-1);
+        usedBytes.add(-group.usedBytes());
+        return null;
+    }
+
+    private @Nullable ErrorCode join(ExclusiveConsumerGroup group, Join join, long sequence, long now) {
+        units.beforeChange(group);
+        ConsumerGroupMember present = group.member(join.member());
+        if (present != null && join.generation() != 0) {
+            renew(present, now);
+            boolean stops = join.generation() == Join.NO_RELEASE && present.releases;
+            if (stops) {
+                present.releases = false;
+            }
+            if ((stops || join.generation() == group.generation()) && group.release(present)) {
+                group.assign(now);
+            }
+            return null;
+        }
+        if (join.generation() > 0) {
+            return ErrorCode.MEMBER_NOT_FOUND;
+        }
+        boolean releases = join.generation() >= 0;
+        ConsumerGroupMember added = group.add(join.member().toArray(), join.sessionTimeoutMillis(), sequence, now, releases);
+        if (present != null) {
+            sessions.remove(present);
+            group.replace(present, added);
+        }
+        sessions.add(added);
+        group.assign(now);
+        return null;
+    }
+
+    private @Nullable ErrorCode leave(ExclusiveConsumerGroup group, Bytes id, long now) {
+        ConsumerGroupMember member = group.member(id);
+        if (member == null) {
+            return ErrorCode.MEMBER_NOT_FOUND;
+        }
+        units.beforeChange(group);
+        sessions.remove(member);
+        group.remove(member);
+        group.assign(now);
+        return null;
+    }
+
+    private @Nullable ErrorCode heartbeat(ExclusiveConsumerGroup group, Bytes id, long now) {
+        ConsumerGroupMember member = group.member(id);
+        if (member == null) {
+            return ErrorCode.MEMBER_NOT_FOUND;
+        }
+        units.beforeChange(group);
+        renew(member, now);
+        return null;
+    }
+
+    private void renew(ConsumerGroupMember member, long now) {
+        sessions.remove(member);
+        member.deadline = Math.max(member.deadline, now + member.sessionTimeoutMillis);
+        sessions.add(member);
+    }
+
+    private @Nullable ErrorCode commit(ExclusiveConsumerGroup group, Commit commit, long now) {
+        boolean withoutMember = commit.member().length() == 0;
+        ConsumerGroupMember member = group.member(commit.member());
+        if (member == null && !withoutMember) {
+            return ErrorCode.MEMBER_NOT_FOUND;
+        }
+        ErrorCode error = member == null
+                ? group.commitError(commit.offsets())
+                : group.commitError(member, commit.generation(), commit.offsets());
+        if (error != null) {
+            return error;
+        }
+        units.beforeChange(group);
+        group.commit(commit.offsets());
+        if (member != null) {
+            renew(member, now);
+        }
+        return null;
+    }
+
+    private @Nullable ErrorCode reset(ExclusiveConsumerGroup group, ResetOffsets reset, long now) {
+        ErrorCode error = group.offsetsError(reset.offsets());
+        if (error != null) {
+            return error;
+        }
+        units.beforeChange(group);
+        group.commit(reset.offsets());
+        if (!group.members().isEmpty()) {
+            group.assign(now);
+        }
+        return null;
+    }
+
+    private @Nullable ErrorCode resume(long now) {
+        for (ConsumerGroupMember member : List.copyOf(sessions)) {
+            units.beforeChange(member.group);
+            renew(member, now);
+        }
+        return null;
+    }
+
+    @Override
+    public void skip() {
+        for (ExclusiveConsumerGroup group : groups.all()) {
+            units.beforeChange(group);
+            group.skip();
+        }
+    }
+
+    @Override
+    public long nextDeadline() {
+        return sessions.isEmpty() ? Long.MAX_VALUE : sessions.getFirst().deadline;
+    }
+
+    /** Ends expired sessions. If several members of a group expire together, the group gets only one new generation. */
+    @Override
+    public long advance(long most, long sequence, long now) {
+        Set<ExclusiveConsumerGroup> changed = new LinkedHashSet<>();
+        long done = 0;
+        while (done < most && nextDeadline() <= now) {
+            ConsumerGroupMember member = sessions.removeFirst();
+            ExclusiveConsumerGroup group = member.group;
+            if (changed.add(group)) {
+                units.beforeChange(group);
+                usedBytes.add(-group.usedBytes());
+            }
+            group.remove(member);
+            done++;
+        }
+        for (ExclusiveConsumerGroup group : changed) {
+            group.assign(now);
+            usedBytes.add(group.usedBytes());
+        }
+        return done;
+    }
+
+    @Override
+    public void restore(long item, int length) {
+        byte[] name = RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item));
+        OperationBodyReader body = new OperationBodyReader().of(item);
+        switch (EncodedOperation.type(item)) {
+            case OperationType.TOPIC_ITEM -> {
+                check(topics.find(EncodedOperation.key(item), name.length) == null, "a topic occurs twice");
+                add(TopicMetadata.read(name, body));
+            }
+            case OperationType.TOPIC_GROUP_ITEM -> {
+                check(groups.find(EncodedOperation.key(item), name.length) == null, "a group occurs twice");
+                add(ExclusiveConsumerGroup.read(name, body));
+            }
+            default -> check(false, "it has the unknown type " + EncodedOperation.type(item));
+        }
+        check(!body.hasMore(), "it is too long");
+    }
+
+    private static void check(boolean holds, String complaint) {
+        if (!holds) {
+            throw new IllegalStateException("an item of topics is wrong: " + complaint);
+        }
+    }
+
+    @Override
+    public void restoreEnd() {
+        // Items do not depend on each other.
+    }
+
+    @Override
+    public long usedBytes() {
+        return usedBytes.get();
+    }
+
+    @Override
+    public boolean reclaimMemory() {
+        return false;
+    }
+
+    @Override
+    public long digest(DigestSample sample) {
+        long digest = topics.size();
+        for (TopicMetadata topic : topics.all()) {
+            digest = topic.digest(digest);
+        }
+        for (ExclusiveConsumerGroup group : groups.all()) {
+            digest = group.digest(digest);
+        }
+        return digest;
+    }
+
+    @Override
+    public void reset() {
+        topics.clear();
+        partitionCounts.clear();
+        groups.clear();
+        sessions.clear();
+        usedBytes.reset();
+        topicCount.reset();
+        groupCount.reset();
+    }
+}

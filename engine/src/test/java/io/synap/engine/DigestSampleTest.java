@@ -1,0 +1,104 @@
+package io.synap.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.engine.kv.AccessTracking;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.KvOperation;
+import io.synap.protocol.operation.Operation;
+import io.synap.protocol.operation.QueueOperation;
+import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.state.DigestSample;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** Digests of samples: together they cover everything, and each covers a part. */
+final class DigestSampleTest {
+    private static final int ITEMS = 3_000;
+    private static final int BITS = 3;
+    /** How often each part has its turn. */
+    private static final int TURNS = 4;
+
+    private static final int LARGE_BYTES = 100 << 16;
+    private static final Bytes NAME = Bytes.utf8("name");
+
+    /** In how many rounds the digests of two shards differ, of which one has another value at one place. */
+    private static long differences(
+            int items, int changed, Operation before, IntFunction<IntFunction<Operation>> write) {
+        EngineOptions options = new EngineOptions(1, AccessTracking.NONE, LARGE_BYTES);
+        try (EngineFixture left = new EngineFixture(options);
+                EngineFixture right = new EngineFixture(options)) {
+            Shard one = left.engine.shard(0);
+            Shard other = right.engine.shard(0);
+            assertThat(left.apply(one, before).applied()).isTrue();
+            assertThat(right.apply(other, before).applied()).isTrue();
+            for (int i = 0; i < items; i++) {
+                assertThat(left.apply(one, write.apply(i).apply('a')).applied()).isTrue();
+                assertThat(right.apply(other, write.apply(i).apply(i == changed ? 'b' : 'a'))
+                                .applied())
+                        .isTrue();
+            }
+            return LongStream.range(0, TURNS << BITS)
+                    .mapToObj(round -> new DigestSample(1, BITS, round))
+                    .filter(sample -> one.digest(sample) != other.digest(sample))
+                    .count();
+        }
+    }
+
+    private static Operation set(String key, Bytes value) {
+        return new KvOperation.Set(Bytes.utf8(key), value, EngineFixture.NO_EXPIRY, EngineFixture.ALWAYS, false);
+    }
+
+    private static Bytes value(int letter) {
+        return Bytes.utf8("x".repeat(100) + (char) letter);
+    }
+
+    @Test
+    void aKeyIsInOnePart() {
+        assertThat(differences(ITEMS, 777, set("first", NAME), i -> letter -> set("key" + i, value(letter))))
+                .isEqualTo(TURNS);
+    }
+
+    @Test
+    void aPieceOfALargeValueHasItsTurn() {
+        byte[] large = new byte[LARGE_BYTES];
+        assertThat(differences(1, 0, set("first", NAME), i -> letter -> {
+                    large[LARGE_BYTES / 3] = (byte) letter;
+                    return set("key", Bytes.of(large.clone()));
+                }))
+                .isEqualTo(1);
+    }
+
+    @Test
+    void aMessageIsInOnePart() {
+        Operation create = new QueueOperation.Configure(NAME, QueueOperation.Mode.EITHER, Map.of());
+        assertThat(differences(
+                        ITEMS,
+                        777,
+                        create,
+                        i -> letter -> new QueueOperation.Publish(
+                                NAME,
+                                List.of(new QueueOperation.Message(
+                                        value(letter), 0, 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of())))))
+                .isEqualTo(TURNS);
+    }
+
+    @Test
+    void anEventIsInOnePart() {
+        assertThat(differences(
+                        ITEMS,
+                        777,
+                        set("first", NAME),
+                        i -> letter -> new StreamOperation.Append(
+                                NAME,
+                                true,
+                                StreamOperation.Trim.NONE,
+                                List.of(new StreamOperation.NewEvent(
+                                        new StreamOperation.EventId(StreamOperation.EventId.Kind.EXPLICIT, i + 1, 0),
+                                        List.of(new StreamOperation.Field(NAME, value(letter))))))))
+                .isEqualTo(TURNS);
+    }
+}

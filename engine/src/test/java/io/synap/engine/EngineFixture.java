@@ -1,0 +1,157 @@
+package io.synap.engine;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.KvOperation;
+import io.synap.protocol.operation.KvOperation.Condition;
+import io.synap.protocol.operation.KvOperation.Expiry;
+import io.synap.protocol.operation.Operation;
+import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.operation.SystemOperation;
+import java.lang.foreign.Arena;
+import java.nio.charset.StandardCharsets;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** An engine with a manual clock and a test interface that uses strings. Confined to one thread. */
+final class EngineFixture implements AutoCloseable {
+    static final Expiry NO_EXPIRY = new Expiry.None();
+    static final Condition ALWAYS = new Condition.Always();
+
+    final StorageEngine engine;
+    final OperationOutcome outcome = new OperationOutcome();
+    long now = 1_000_000;
+    /** The value returned by the last operation. */
+    @Nullable
+    String reported;
+
+    EngineFixture() {
+        this(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
+    }
+
+    EngineFixture(EngineOptions options) {
+        this(new StorageEngine(options));
+    }
+
+    EngineFixture(StorageEngine engine) {
+        this.engine = engine;
+    }
+
+    OperationOutcome apply(Operation operation) {
+        return apply(shardOf(operation), operation);
+    }
+
+    OperationOutcome apply(Shard shard, Operation operation) {
+        return withEncoded(operation, address -> applyEncoded(shard, address));
+    }
+
+    OperationOutcome applyEncoded(Shard shard, long address) {
+        reported = null;
+        shard.lock();
+        try {
+            shard.apply(
+                    address, now, outcome, entry -> reported = new String(valueOf(entry), StandardCharsets.ISO_8859_1));
+        } finally {
+            shard.unlock();
+        }
+        return outcome;
+    }
+
+    static <T> T withEncoded(Operation operation, LongFunction<T> use) {
+        try (Arena memory = Arena.ofConfined()) {
+            long address =
+                    memory.allocate(OperationCodec.encodedLengthMax(operation)).address();
+            int length = OperationCodec.encode(operation, address);
+            if (length > OperationCodec.encodedLengthMax(operation)) {
+                throw new AssertionError("encoded longer than promised: " + operation);
+            }
+            return use.apply(address);
+        }
+    }
+
+    OperationOutcome set(String key, String value) {
+        return set(key, value, NO_EXPIRY, ALWAYS, false);
+    }
+
+    OperationOutcome set(String key, String value, Expiry expiry, Condition condition, boolean returnOld) {
+        return apply(new KvOperation.Set(Bytes.utf8(key), Bytes.utf8(value), expiry, condition, returnOld));
+    }
+
+    OperationOutcome setExpiring(String key, String value, long millis) {
+        return set(key, value, new Expiry.At(now + millis), ALWAYS, false);
+    }
+
+    OperationOutcome delete(String key) {
+        return apply(new KvOperation.Delete(Bytes.utf8(key), ALWAYS, false, false));
+    }
+
+    OperationOutcome advance(Shard shard, long itemsMax) {
+        return apply(shard, new SystemOperation.Advance(itemsMax));
+    }
+
+    @Nullable
+    String get(String key) {
+        byte[] value = withEntry(key, EngineFixture::valueOf);
+        return value == null ? null : new String(value, StandardCharsets.ISO_8859_1);
+    }
+
+    /** The deadline, 0 for none, or null if the key does not exist. */
+    @Nullable
+    Long deadline(String key) {
+        return withEntry(key, KeyValueEntry::deadline);
+    }
+
+    <T> @Nullable T withEntry(String key, LongFunction<T> use) {
+        byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
+        try (Arena memory = Arena.ofConfined()) {
+            long address = memory.allocate(Math.max(1, bytes.length)).address();
+            RawMemory.copy(bytes, 0, address, bytes.length);
+            Shard shard = engine.shard(HashSlots.shardOf(address, bytes.length));
+            shard.lock();
+            try {
+                long entry = shard.find(address, bytes.length, now);
+                return entry == 0 ? null : use.apply(entry);
+            } finally {
+                shard.unlock();
+            }
+        }
+    }
+
+    Shard shardOf(String key) {
+        return withEncoded(new KvOperation.Persist(Bytes.utf8(key)), operation -> {
+            long name = EncodedOperation.key(operation);
+            int length = EncodedOperation.keyLength(operation);
+            return engine.shard(HashSlots.shardOf(name, length));
+        });
+    }
+
+    static byte[] keyOf(long entry) {
+        return RawMemory.toArray(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+    }
+
+    static byte[] valueOf(long entry) {
+        int length = KeyValueEntry.valueLength(entry);
+        try (Arena memory = Arena.ofConfined()) {
+            long copy = memory.allocate(Math.max(1, length)).address();
+            KeyValueEntry.copyValue(entry, 0, length, copy);
+            return RawMemory.toArray(copy, length);
+        }
+    }
+
+    private Shard shardOf(Operation operation) {
+        return withEncoded(
+                operation,
+                address -> engine.shard(
+                        HashSlots.shardOf(EncodedOperation.key(address), EncodedOperation.keyLength(address))));
+    }
+
+    @Override
+    public void close() {
+        engine.close();
+    }
+}

@@ -1,0 +1,35 @@
+package io.synap.engine;
+
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.RecordOperation;
+import java.util.SplittableRandom;
+
+/** Random changes of a few records of one shard. Some expect a version that the record does not have. */
+final class RandomRecordOperations {
+    private static final int NAMES = 12;
+
+    private final SplittableRandom random;
+
+    RandomRecordOperations(SplittableRandom random) {
+        this.random = random;
+    }
+
+    /** @param version one that the record may have */
+    RecordOperation next(long version) {
+        Bytes name = Bytes.utf8(RandomKeyOperations.shardKey() + "user" + random.nextInt(NAMES));
+        long expected = switch (random.nextInt(4)) {
+            case 0 -> 0;
+            case 1 -> version;
+            default -> RecordOperation.ANY_VERSION;
+        };
+        return random.nextInt(4) == 0
+                ? new RecordOperation.Remove(name, expected)
+                : new RecordOperation.Put(name, value(), expected);
+    }
+
+    private Bytes value() {
+        byte[] value = new byte[random.nextInt(200) == 0 ? RecordOperation.VALUE_BYTES_MAX + 1 : random.nextInt(300)];
+        random.nextBytes(value);
+        return Bytes.of(value);
+    }
+}

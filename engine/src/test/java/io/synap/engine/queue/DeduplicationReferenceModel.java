@@ -1,0 +1,51 @@
+package io.synap.engine.queue;
+
+import io.synap.protocol.operation.Bytes;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** A simple model of remembered deduplication ids. Confined to one test. */
+final class DeduplicationReferenceModel {
+    private record Remembered(Bytes id, long message, long until) {}
+
+    private final List<Remembered> remembered = new ArrayList<>();
+    /** Messages that were purged or removed, so their deduplication ids may be used again. */
+    private final Set<Long> forgotten = new HashSet<>();
+
+    void clear() {
+        remembered.clear();
+        forgotten.clear();
+    }
+
+    void remember(Bytes id, long message, long until) {
+        remembered.add(new Remembered(id, message, until));
+    }
+
+    void forget(Collection<Long> messages) {
+        forgotten.addAll(messages);
+    }
+
+    /** The message with a deduplication id; 0 if there is none. */
+    long find(Bytes id, long now) {
+        return remembered.stream()
+                .filter(each -> each.until > now && each.id.equals(id) && !forgotten.contains(each.message))
+                .mapToLong(Remembered::message)
+                .findFirst()
+                .orElse(0);
+    }
+
+    /** When the first id expires; Long.MAX_VALUE if there is none. */
+    long nextEnd() {
+        return remembered.stream().mapToLong(Remembered::until).min().orElse(Long.MAX_VALUE);
+    }
+
+    void endFirst() {
+        remembered.remove(remembered.stream()
+                .min(Comparator.comparingLong(Remembered::until))
+                .orElseThrow());
+    }
+}

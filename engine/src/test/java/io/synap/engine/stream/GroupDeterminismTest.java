@@ -1,0 +1,180 @@
+package io.synap.engine.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.engine.RandomTestSeed;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.operation.SharedGroupOperation.RedriveAction;
+import io.synap.protocol.operation.SharedGroupOperation.Retry;
+import io.synap.protocol.operation.SharedGroupOperation.Selection;
+import io.synap.protocol.operation.SharedGroupOperation.Start;
+import io.synap.protocol.operation.SharedGroupOperation.Target;
+import io.synap.protocol.operation.Operation;
+import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.state.ShardImage;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Random histories of several groups: execution, replay and images give the same state, even while an image is being
+ * read.
+ */
+final class GroupDeterminismTest {
+    private SplittableRandom random = new SplittableRandom(0);
+
+    @Test
+    void imageAndTheLogBehindItGiveTheSameState() throws IOException {
+        random = RandomTestSeed.random("imageAndTheLogBehindItGiveTheSameState");
+        for (int round = 0; round < 10; round++) {
+            try (SharedGroupFixture store = new SharedGroupFixture(random.nextLong());
+                    SharedGroupFixture copy = new SharedGroupFixture(random.nextLong())) {
+                run(store, random.nextInt(3_000));
+                ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+                int applied;
+                try (ShardImage image = store.engine.openImage(store.shard.index())) {
+                    applied = store.logged();
+                    long digest = store.shard.digest();
+                    do {
+                        run(store, random.nextInt(200));
+                    } while (image.next((address, length) -> bytes.writeBytes(RawMemory.toArray(address, (int) length))));
+                    copy.restore(bytes.toByteArray(), image.sequence(), image.time());
+                    assertThat(copy.shard.digest()).isEqualTo(digest);
+                }
+                run(store, 500);
+                store.replay(copy, applied);
+                store.assertSame(copy);
+                store.assertCopies();
+                everythingFreed(store);
+            }
+        }
+    }
+
+    /** After the room is removed, all memory is free. */
+    private static void everythingFreed(SharedGroupFixture store) {
+        store.apply(new StreamOperation.Delete(SharedGroupFixture.ROOM));
+        int slices = 0;
+        while (store.shard.reclaimMemory()) {
+            assertThat(slices++).isLessThan(100_000);
+        }
+        assertThat(store.shard.usedBytes()).isZero();
+        assertThat(store.shard.streams().slabBytes()).isZero();
+    }
+
+    private void run(SharedGroupFixture store, int operations) {
+        for (int i = 0; i < operations; i++) {
+            store.now += random.nextInt(60);
+            if (random.nextInt(8) == 0) {
+                store.appendMany(1 + random.nextInt(20));
+            } else {
+                store.apply(next(store));
+            }
+            var _ = store.shard.reclaimMemory();
+        }
+    }
+
+    private Bytes group() {
+        return Bytes.utf8("g" + random.nextInt(3));
+    }
+
+    private Bytes consumer() {
+        return Bytes.utf8("c" + random.nextInt(5));
+    }
+
+    private long offset(SharedGroupFixture store) {
+        StreamRoom room = store.findRoom();
+        return room == null ? 0 : Math.max(0, room.nextOffset() - random.nextInt(100));
+    }
+
+    private List<Target> targets(SharedGroupFixture store) {
+        List<Target> targets = new ArrayList<>();
+        for (int left = random.nextInt(6); left >= 0; left--) {
+            long offset = offset(store);
+            targets.add(random.nextBoolean() ? new Target.Id(offset + 1, 0) : new Target.Delivery(offset, 0));
+        }
+        return targets;
+    }
+
+    private Config config() {
+        return new Config(
+                random.nextInt(2) * 300L,
+                random.nextInt(4),
+                random.nextInt(2) * 100L,
+                1_000,
+                random.nextInt(4) == 0,
+                random.nextInt(3) * 20,
+                50 + random.nextInt(500));
+    }
+
+    private Operation next(SharedGroupFixture store) {
+        Bytes room = SharedGroupFixture.ROOM;
+        Bytes group = group();
+        Bytes consumer = consumer();
+        return switch (random.nextInt(60)) {
+            case 0, 1, 2 -> new SharedGroupOperation.Create(room, group, config(), new Start.First(), -1, true, 10);
+            case 3 -> new SharedGroupOperation.Configure(room, group, config());
+            case 4 ->
+                random.nextInt(8) == 0
+                        ? new SharedGroupOperation.Delete(room, group)
+                        : new SharedGroupOperation.SetPosition(room, group, new Start.At(offset(store)), -1);
+            case 5 -> new SharedGroupOperation.DeleteConsumer(room, group, consumer, random.nextBoolean(), 20);
+            case 6, 7 -> new SharedGroupOperation.Reread(room, group, consumer, offset(store), 0, 9, 10_000, 10);
+            case 8, 9 -> claim(room, group, consumer, offset(store) + 1);
+            case 10, 11 ->
+                new SharedGroupOperation.AutoClaim(room, group, consumer, 200, offset(store), 0, 5, 10_000, false, 10);
+            case 12, 13, 14, 15, 16, 17, 18, 19, 20, 21 -> new SharedGroupOperation.Ack(room, group, targets(store));
+            case 22, 23, 24 ->
+                new SharedGroupOperation.Nack(room, group, new Retry.Never(), Bytes.utf8("broken"), targets(store));
+            case 25, 26 ->
+                new SharedGroupOperation.Nack(room, group, new Retry.After(random.nextInt(900)), Bytes.EMPTY, targets(store));
+            case 27 -> new SharedGroupOperation.Extend(room, group, 500, targets(store));
+            case 28, 29 ->
+                new SharedGroupOperation.Redrive(
+                        room,
+                        group,
+                        new Selection.Matching(0, Bytes.EMPTY, 0, 0),
+                        random.nextInt(3) * 10L,
+                        random.nextInt(2) * 50);
+            case 30 -> new SharedGroupOperation.ControlRedrive(room, group, RedriveAction.RESUME);
+            case 31 -> new SharedGroupOperation.Purge(room, group, new Selection.Matching(0, Bytes.utf8("bro"), 0, 0), 0, 3);
+            case 32 ->
+                new StreamOperation.TrimRoom(
+                        room,
+                        new StreamOperation.Trim(StreamOperation.Trim.By.LENGTH, false, random.nextInt(2_000), 0, 0));
+            case 41 ->
+                new StreamOperation.Configure(
+                        room,
+                        StreamOperation.Mode.UPDATE,
+                        new StreamOperation.Settings(
+                                random.nextInt(3) * 100L, random.nextInt(2) * 5_000L, random.nextInt(2) * 900L, null));
+            case 33 -> random.nextInt(20) == 0 ? new StreamOperation.Delete(room) : new SystemOperation.Advance(3);
+            case 34, 35, 36, 37, 38, 39, 40 -> new SystemOperation.Advance(1 + random.nextInt(50));
+            default ->
+                new SharedGroupOperation.Read(
+                        room, group, consumer, 1 + random.nextInt(20), 10_000, random.nextInt(9) == 0, 0, 10);
+        };
+    }
+
+    private SharedGroupOperation claim(Bytes room, Bytes group, Bytes consumer, long event) {
+        return new SharedGroupOperation.Claim(
+                room,
+                group,
+                consumer,
+                random.nextInt(200),
+                -1,
+                -1,
+                true,
+                false,
+                0,
+                0,
+                10,
+                List.of(new Target.Id(event, 0)));
+    }
+}

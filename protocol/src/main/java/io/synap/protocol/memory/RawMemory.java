@@ -1,0 +1,212 @@
+package io.synap.protocol.memory;
+
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+
+/**
+ * Reads and writes of raw native memory by address. Thread-safe in the sense that it has no state;
+ * who may touch which address is the caller's contract.
+ *
+ * <p>All multi-byte values are little-endian and may be unaligned, except for the ordered accesses, whose address must
+ * be a multiple of eight. Addresses are not checked: a wrong one crashes the process. So addresses never come from
+ * input; they come from one of Synap's allocators or from a live direct buffer.
+ */
+public final class RawMemory {
+    private static final MemorySegment ALL = MemoryAccessHandles.ALL;
+    private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
+    private static final ValueLayout.OfShort SHORT =
+            ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle ORDERED_LONG =
+            ValueLayout.JAVA_LONG.withOrder(ByteOrder.LITTLE_ENDIAN).varHandle();
+
+    private static final VarHandle ARRAY_LONG =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+
+    private static final MemoryAccessHandles ACCESSORS = new MemoryAccessHandles(MemoryAccessHandles.isUnsafeAllowed());
+    private static final MethodHandle GET_BYTE = ACCESSORS.getter("getByte", BYTE);
+    private static final MethodHandle GET_SHORT = ACCESSORS.getter("getShort", SHORT);
+    private static final MethodHandle GET_INT = ACCESSORS.getter("getInt", INT);
+    private static final MethodHandle GET_LONG = ACCESSORS.getter("getLong", LONG);
+    private static final MethodHandle PUT_BYTE = ACCESSORS.setter("putByte", BYTE);
+    private static final MethodHandle PUT_SHORT = ACCESSORS.setter("putShort", SHORT);
+    private static final MethodHandle PUT_INT = ACCESSORS.setter("putInt", INT);
+    private static final MethodHandle PUT_LONG = ACCESSORS.setter("putLong", LONG);
+    private static final MethodHandle COPY = ACCESSORS.copier();
+
+    private RawMemory() {}
+
+    public static byte getByte(long address) {
+        try {
+            return (byte) GET_BYTE.invokeExact(address);
+        } catch (Throwable thrown) {
+            throw MemoryAccessHandles.unchecked(thrown);
+        }
+    }
+
+    public static int getUnsignedByte(long address) {
+        return getByte(address) & 0xff;
+    }
+
+    public static int getUnsignedShort(long address) {
+        try {
+            return (short) GET_SHORT.invokeExact(address) & 0xffff;
+        } catch (Throwable thrown) {
+            throw MemoryAccessHandles.unchecked(thrown);
+        }
+    }
+
+    public static int getInt(long address) {
+        try {
+            return (int) GET_INT.invokeExact(address);
+        } catch (Throwable thrown) {
+            throw MemoryAccessHandles.unchecked(thrown);
+        }
+    }
+
+    public static long getLong(long address) {
+        try {
+            return (long) GET_LONG.invokeExact(address);
+        } catch (Throwable thrown) {
+            throw MemoryAccessHandles.unchecked(thrown);
+        }
+    }
+
+    public static void putByte(long address, byte value) {
+        try {
+            PUT_BYTE.invokeExact(address, value);
+        } catch (Throwable thrown) {
+            throw MemoryAccessHandles.unchecked(thrown);
+        }
+    }
+
+    public static void putShort(long address, short value) {
+        try {
+            PUT_SHORT.invokeExact(address, value);
+        } catch (Throwable thrown) {
+            throw MemoryAccessHandles.unchecked(thrown);
+        }
+    }
+
+    public static void putInt(long address, int value) {
+        try {
+            PUT_INT.invokeExact(address, value);
+        } catch (Throwable thrown) {
+            throw MemoryAccessHandles.unchecked(thrown);
+        }
+    }
+
+    public static void putLong(long address, long value) {
+        try {
+            PUT_LONG.invokeExact(address, value);
+        } catch (Throwable thrown) {
+            throw MemoryAccessHandles.unchecked(thrown);
+        }
+    }
+
+    /** Acquire read; pairs with {@link #putLongRelease}. */
+    public static long getLongAcquire(long address) {
+        return (long) ORDERED_LONG.getAcquire(ALL, address);
+    }
+
+    /** Release write: a thread that reads this value with acquire also sees everything written before it. */
+    public static void putLongRelease(long address, long value) {
+        ORDERED_LONG.setRelease(ALL, address, value);
+    }
+
+    /** Adds atomically and returns the sum. The address must be a multiple of eight. */
+    public static long addLong(long address, long delta) {
+        return (long) ORDERED_LONG.getAndAdd(ALL, address, delta) + delta;
+    }
+
+    /** Copies; the ranges may overlap. */
+    public static void copy(long source, long target, long length) {
+        try {
+            COPY.invokeExact(source, target, length);
+        } catch (Throwable thrown) {
+            throw MemoryAccessHandles.unchecked(thrown);
+        }
+    }
+
+    public static void copy(byte[] source, int offset, long target, int length) {
+        MemorySegment.copy(source, offset, ALL, BYTE, target, length);
+    }
+
+    public static void copy(long source, byte[] target, int offset, int length) {
+        MemorySegment.copy(ALL, BYTE, source, target, offset, length);
+    }
+
+    public static byte[] toArray(long address, int length) {
+        byte[] bytes = new byte[length];
+        copy(address, bytes, 0, length);
+        return bytes;
+    }
+
+    public static void fill(long address, long length, byte value) {
+        ALL.asSlice(address, length).fill(value);
+    }
+
+    /** Whether the native memory contains exactly these bytes. */
+    public static boolean same(long address, int length, byte[] bytes) {
+        if (length != bytes.length) {
+            return false;
+        }
+        int i = 0;
+        for (; i + 8 <= length; i += 8) {
+            if (getLong(address + i) != (long) ARRAY_LONG.get(bytes, i)) {
+                return false;
+            }
+        }
+        for (; i < length; i++) {
+            if (getByte(address + i) != bytes[i]) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Whether two ranges contain the same bytes. */
+    public static boolean same(long left, long right, int length) {
+        int i = 0;
+        for (; i + 8 <= length; i += 8) {
+            if (getLong(left + i) != getLong(right + i)) {
+                return false;
+            }
+        }
+        for (; i < length; i++) {
+            if (getByte(left + i) != getByte(right + i)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Compares two ranges as unsigned bytes: negative if the left one is first. */
+    public static int compare(long left, long right, int length) {
+        int i = 0;
+        for (; length >= 8 && i < length; i += 8) {
+            // The last word overlaps the one before it.
+            i = Math.min(i, length - 8);
+            if (getLong(left + i) != getLong(right + i)) {
+                return Long.compareUnsigned(
+                        Long.reverseBytes(getLong(left + i)), Long.reverseBytes(getLong(right + i)));
+            }
+        }
+        for (; i < length; i++) {
+            if (getByte(left + i) != getByte(right + i)) {
+                return getUnsignedByte(left + i) - getUnsignedByte(right + i);
+            }
+        }
+        return 0;
+    }
+
+    /** A segment over a range, for channels and checksums. It must not be used after the memory is freed. */
+    public static MemorySegment segment(long address, long length) {
+        return ALL.asSlice(address, length);
+    }
+}

@@ -1,0 +1,174 @@
+package io.synap.protocol.operation;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.memory.NativeBuffer;
+
+/**
+ * Writes the operations on hashes, lists, sets and sorted sets. Confined to its owner, which reuses it. Start with a verb, add the items,
+ * and call {@link #end}; the operation is valid until the next start.
+ *
+ * <p>An operation is rejected with WRONG_TYPE if the key has another type. It creates the key when it adds the first item, and removes
+ * the key with the last one. An operation that changes nothing is not applied. Its outcome has these results, also then:
+ *
+ * <ul>
+ *   <li>{@code number()}: how many items were added, or removed
+ *   <li>{@code itemNumber(CHANGED)}: how many items that existed got another value, score or deadline
+ *   <li>{@code itemNumber(SIZE)}: the size of the collection afterwards
+ * </ul>
+ *
+ * <pre>
+ * body:  u8 verb, u8 type, u8 options, items
+ * item:  bytes member; then of PUT to a hash: bytes value, and i64 deadline with WITH_DEADLINES; of PUT to a sorted set: f64 score;
+ *        of EXPIRE: i64 deadline. REMOVE_RANGES has i64 rank, i64 count instead
+ * </pre>
+ */
+public final class CollectionOperationWriter {
+    /** Only items that do not exist. */
+    public static final int IF_ABSENT = 1;
+    /** Only items that exist. Lists: only if the key exists. */
+    public static final int IF_PRESENT = 1 << 1;
+    /** A score is changed only to a greater one. */
+    public static final int IF_GREATER = 1 << 2;
+    /** A score is changed only to a lower one. */
+    public static final int IF_LESS = 1 << 3;
+    /** Fields keep their deadlines. Without this option, a field that is put loses its deadline. */
+    public static final int KEEP_DEADLINES = 1 << 4;
+    /** {@link #deadline} follows each field's value. */
+    public static final int WITH_DEADLINES = 1 << 5;
+    /** See {@link #replace}. */
+    public static final int REPLACE = 1 << 6;
+
+    /** The indexes of the outcome's items. */
+    public static final int CHANGED = 0;
+
+    public static final int SIZE = 1;
+
+    /** The length of the body before its items. */
+    public static final int HEAD_BYTES = 3;
+
+    private final OperationWriter out = new OperationWriter(NativeBuffer.uncounted(4 * 1024));
+
+    /** The type in an operation of the type {@link OperationType#COLLECTION}. */
+    public static ValueType type(long operation) {
+        return ValueType.ofCode(RawMemory.getByte(EncodedOperation.value(operation) + 1));
+    }
+
+    /** The options in an operation of the type {@link OperationType#COLLECTION}. */
+    public static int options(long operation) {
+        return RawMemory.getUnsignedByte(EncodedOperation.value(operation) + 2);
+    }
+
+    /**
+     * Adds or changes items, in their order. A hash takes {@link #member} and {@link #value}, a sorted set {@link #member} and {@link
+     * #score}, a set and a list {@link #member}. A list gets them at its end.
+     */
+    public CollectionOperationWriter put(ValueType type, long key, int keyLength, int options) {
+        return begin(CollectionVerb.PUT, type, key, keyLength, options, 0, 0);
+    }
+
+    /**
+     * As {@link #put}, but first removes what the key holds, whatever its type. Without items it only removes the key. Further items can
+     * follow with {@link #put}.
+     *
+     * @param deadline of the key; 0 for none
+     */
+    public CollectionOperationWriter replace(ValueType type, long key, int keyLength, int options, long deadline) {
+        return begin(CollectionVerb.PUT, type, key, keyLength, options | REPLACE, deadline, 0);
+    }
+
+    /** Adds each {@link #member} at the start of a list, or at its end. The only option is {@link #IF_PRESENT}. */
+    public CollectionOperationWriter push(long key, int keyLength, boolean first, int options) {
+        return begin(
+                first ? CollectionVerb.PUSH_FIRST : CollectionVerb.PUT, ValueType.LIST, key, keyLength, options, 0, 0);
+    }
+
+    /** Inserts each {@link #member} into a list, so that the first has this rank, from 0 to the size. */
+    public CollectionOperationWriter insert(long key, int keyLength, long rank) {
+        return begin(CollectionVerb.INSERT, ValueType.LIST, key, keyLength, 0, 0, rank);
+    }
+
+    /** Replaces the item of a list at this rank, if there is one, with the {@link #member}. */
+    public CollectionOperationWriter set(long key, int keyLength, long rank) {
+        return begin(CollectionVerb.SET, ValueType.LIST, key, keyLength, 0, 0, rank);
+    }
+
+    /** Removes each {@link #member} from a hash, set or sorted set. */
+    public CollectionOperationWriter remove(ValueType type, long key, int keyLength) {
+        return begin(CollectionVerb.REMOVE, type, key, keyLength, 0, 0, 0);
+    }
+
+    /**
+     * Removes each {@link #range} from a list or sorted set. The ranks of a range are those after the earlier ranges are removed. The
+     * time does not grow with the length of a range.
+     */
+    public CollectionOperationWriter removeRanges(ValueType type, long key, int keyLength) {
+        return begin(CollectionVerb.REMOVE_RANGES, type, key, keyLength, 0, 0, 0);
+    }
+
+    /** Gives each {@link #member} of a hash, if it exists, the {@link #deadline} that follows it. */
+    public CollectionOperationWriter expire(long key, int keyLength) {
+        return begin(CollectionVerb.EXPIRE, ValueType.HASH, key, keyLength, 0, 0, 0);
+    }
+
+    /**
+     * The complete operation that replaces a key with a copy of a collection, with its deadline, in constant time. The source is another
+     * key in the same shard and database, and has this type; otherwise nothing changes.
+     */
+    public long copy(ValueType type, long key, int keyLength, long source, int sourceLength) {
+        return begin(CollectionVerb.COPY, type, key, keyLength, REPLACE, 0, 0)
+                .member(source, sourceLength)
+                .end();
+    }
+
+    private CollectionOperationWriter begin(
+            CollectionVerb verb, ValueType type, long key, int keyLength, int options, long deadline, long rank) {
+        out.begin(OperationType.COLLECTION, flags(deadline, rank), key, keyLength, deadline, rank)
+                .putByte(verb.code())
+                .putByte(type.code())
+                .putByte(options);
+        return this;
+    }
+
+    static int flags(long deadline, long rank) {
+        return (deadline == 0 ? 0 : OperationFlags.HAS_DEADLINE) | (rank == 0 ? 0 : OperationFlags.HAS_ARGUMENT);
+    }
+
+    /** A field of a hash, a member of a set or sorted set, or an item of a list. */
+    public CollectionOperationWriter member(long address, int length) {
+        out.putBytes(address, length);
+        return this;
+    }
+
+    public CollectionOperationWriter value(long address, int length) {
+        out.putBytes(address, length);
+        return this;
+    }
+
+    /** Any number except NaN. */
+    public CollectionOperationWriter score(double score) {
+        out.putLong(Double.doubleToRawLongBits(score));
+        return this;
+    }
+
+    /** The deadline of a field, on the time scale of the state; 0 for none. A deadline that has passed removes the field. */
+    public CollectionOperationWriter deadline(long deadline) {
+        out.putLong(deadline);
+        return this;
+    }
+
+    /** At most this many items from a rank on, which counts from 0. */
+    public CollectionOperationWriter range(long rank, long count) {
+        out.putLong(rank).putLong(count);
+        return this;
+    }
+
+    /** The length of the items so far, in bytes. */
+    public long itemBytes() {
+        return out.bodyBytes() - HEAD_BYTES;
+    }
+
+    /** Ends the operation and returns its address. */
+    public long end() {
+        return out.end();
+    }
+}

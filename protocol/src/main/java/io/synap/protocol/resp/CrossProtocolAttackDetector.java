@@ -1,0 +1,48 @@
+package io.synap.protocol.resp;
+
+import io.synap.protocol.memory.RawMemory;
+import java.util.Set;
+
+/**
+ * Recognises lines that browsers and proxies send and Redis clients do not. A web page may make a browser send a
+ * request to any port of its machine, with commands in the body, so nothing may be executed after such a line.
+ * Stateless.
+ */
+final class CrossProtocolAttackDetector {
+    /** The first byte of a TLS connection. */
+    private static final byte TLS_HANDSHAKE = 22;
+
+    private static final String VERSION = "HTTP/";
+    private static final String HOST = "HOST:";
+    private static final Set<String> METHODS =
+            Set.of("GET", "HEAD", "PUT", "DELETE", "PATCH", "OPTIONS", "CONNECT", "TRACE", "PRI");
+
+    private CrossProtocolAttackDetector() {}
+
+    static boolean isTls(long start) {
+        return RawMemory.getByte(start) == TLS_HANDSHAKE;
+    }
+
+    /** Whether the words of an inline request are HTTP: the request line, or the Host header. */
+    static boolean isHttp(RespArguments words) {
+        return words.count() > 0 && (words.is(0, "POST") || begins(words, 0, HOST) || isRequestLine(words));
+    }
+
+    /**
+     * A page may choose any word as its method, even SET. But a path or an address always follows, and the page cannot
+     * change that.
+     */
+    private static boolean isRequestLine(RespArguments words) {
+        int last = words.count() - 1;
+        if (last < 2 || !begins(words, last, VERSION)) {
+            return false;
+        }
+        return METHODS.contains(words.latin1(0))
+                || (last == 2 && (begins(words, 1, "/") || begins(words, 1, "HTTP:") || begins(words, 1, "HTTPS:")));
+    }
+
+    private static boolean begins(RespArguments words, int index, String upper) {
+        return words.length(index) >= upper.length()
+                && RespText.equalsIgnoreCase(words.address(index), upper.length(), upper);
+    }
+}

@@ -1,0 +1,225 @@
+package io.synap.replication;
+
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.state.StateMachine;
+import io.synap.replication.copy.FullSyncReceiver;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.LogFiles;
+import io.synap.replication.log.OperationLog;
+import io.synap.replication.shipping.ReplicationStorage;
+import io.synap.replication.snapshot.ManifestStore;
+import io.synap.replication.snapshot.Snapshotter;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores one node's data: its data directory with the operation log and the snapshots. Thread-safe. Only one instance
+ * can use a directory at a time.
+ */
+public final class NodePersistence implements AutoCloseable {
+    /** The file whose lock shows that a directory is in use. */
+    public static final String LOCK = "LOCK";
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodePersistence.class);
+
+    private final Path directory;
+    private final FileStore files;
+    private final StateMachine machine;
+    private final Clock clock;
+    private final RandomGenerator random;
+    private final Closeable lock;
+    private final Closeable watch;
+    private final RecoveryReport recovery;
+    private final ManifestStore manifest;
+    private final OperationLog log;
+    private final Snapshotter snapshots;
+
+    private NodePersistence(
+            Path directory,
+            FileStore files,
+            StateMachine machine,
+            Clock clock,
+            RandomGenerator random,
+            Closeable lock,
+            Closeable watch,
+            RecoveryReport recovery,
+            ManifestStore manifest,
+            OperationLog log,
+            Snapshotter snapshots) {
+        this.directory = directory;
+        this.files = files;
+        this.machine = machine;
+        this.clock = clock;
+        this.random = random;
+        this.lock = lock;
+        this.watch = watch;
+        this.recovery = recovery;
+        this.manifest = manifest;
+        this.log = log;
+        this.snapshots = snapshots;
+    }
+
+    /**
+     * Opens a data directory, or creates it, and loads its data into an empty state machine.
+     *
+     * @param random for history ids and salts; must not be predictable
+     * @throws StartRefusedException if the directory is in use or damaged; then nothing was changed, and the state
+     * machine must not be used
+     */
+    public static NodePersistence open(
+            Path directory,
+            PersistenceOptions options,
+            FileStore files,
+            StateMachine machine,
+            Clock clock,
+            RandomGenerator random)
+            throws IOException {
+        DataDirectory.create(directory, files);
+        Closeable lock = DataDirectory.lock(directory, files);
+        try {
+            FullSyncReceiver.install(files, directory);
+            StartupRecovery.Outcome outcome = new StartupRecovery(directory, files, machine, options, clock, random).run();
+            OperationLog log = LogFiles.open(
+                    files,
+                    directory,
+                    options.log(),
+                    outcome.manifest().history().id(),
+                    outcome.next(),
+                    outcome.segments(),
+                    outcome.report().sequences(),
+                    clock,
+                    random);
+            try {
+                return start(directory, options, files, machine, clock, random, lock, outcome, log);
+            } catch (IOException | RuntimeException e) {
+                log.close();
+                throw e;
+            }
+        } catch (IOException e) {
+            lock.close();
+            throw DataDirectory.explained(directory, files, e);
+        } catch (RuntimeException e) {
+            lock.close();
+            throw e;
+        }
+    }
+
+    private static NodePersistence start(
+            Path directory,
+            PersistenceOptions options,
+            FileStore files,
+            StateMachine machine,
+            Clock clock,
+            RandomGenerator random,
+            Closeable lock,
+            StartupRecovery.Outcome outcome,
+            OperationLog log)
+            throws IOException {
+        ManifestStore manifest = new ManifestStore(files, directory, outcome.manifest());
+        // The start of the log is durable now, so from here on a missing log is an error.
+        manifest.change(m -> m.withSegmentAtLeast(outcome.next()));
+        RecoveryReport report = outcome.report();
+        if (!options.follows() && report.history().beginsAfterLossAt(report.sequences())) {
+            HistoryFork.skipSequences(machine, log);
+        }
+        // A segment without operations after the snapshot is no reason for another snapshot.
+        long logBytes = report.replayed() == 0 ? 0 : report.replayedBytes();
+        Snapshotter snapshots =
+                new Snapshotter(files, directory, options.snapshots(), machine, log, manifest, clock, random, logBytes);
+        Closeable watch = files.watch(directory, log::checkDirectory);
+        snapshots.start();
+        LOG.info("{}: {}", directory, report.describe());
+        return new NodePersistence(directory, files, machine, clock, random, lock, watch, report, manifest, log, snapshots);
+    }
+
+    public OperationLog log() {
+        return log;
+    }
+
+    public Snapshotter snapshots() {
+        return snapshots;
+    }
+
+    /** The result of the recovery. */
+    public RecoveryReport recovery() {
+        return recovery;
+    }
+
+    public ManifestStore manifest() {
+        return manifest;
+    }
+
+    public ReplicationHistory history() {
+        return manifest.manifest().history();
+    }
+
+    public Path directory() {
+        return directory;
+    }
+
+    /** The data as replication uses it. */
+    public ReplicationStorage source(long hashSeed) {
+        return new ReplicationStorage(directory, files, machine, log, snapshots, manifest, hashSeed);
+    }
+
+    /**
+     * Starts a new history in which this server is the primary, durably. No operation may be applied meanwhile.
+     *
+     * @return the new history
+     */
+    public ReplicationHistory promote() throws IOException {
+        long[] sequences = new long[HashSlots.SHARDS];
+        for (int shard = 0; shard < sequences.length; shard++) {
+            sequences[shard] = machine.sequence(shard);
+        }
+        // The log first: a start must never find a branch after the end of the log.
+        log.awaitSynced(log.appended());
+        ReplicationHistory started = manifest.change(present -> present.branched(
+                        HistoryId.random(random),
+                        SequenceVector.of(sequences),
+                        ReplicationHistory.Cause.PROMOTION,
+                        clock.millis()))
+                .history();
+        HistoryFork.skipSequences(machine, log);
+        return started;
+    }
+
+    public PersistenceStats stats() throws IOException {
+        return new PersistenceStats(
+                log.appended(),
+                log.written(),
+                log.synced(),
+                log.syncs(),
+                log.storedBytes(),
+                log.failed(),
+                snapshots.taken(),
+                snapshots.failures(),
+                snapshots.isRunning(),
+                files.freeBytes(directory));
+    }
+
+    /**
+     * Writes and syncs everything, and closes the log, so that the next start knows that nothing is missing. No
+     * operation may be appended any more.
+     *
+     * @throws IOException if the log has failed before or fails now; then the next start is an unclean one
+     */
+    @Override
+    public void close() throws IOException {
+        try (lock;
+                watch) {
+            snapshots.close();
+            log.close();
+            long last = log.storedEnd().segment();
+            manifest.change(m -> m.withSegmentAtLeast(last));
+        }
+    }
+}

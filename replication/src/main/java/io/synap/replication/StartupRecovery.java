@@ -1,0 +1,249 @@
+package io.synap.replication;
+
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.state.StateMachine;
+import io.synap.replication.damage.CorruptDataException;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.log.LiveSegment;
+import io.synap.replication.log.LogEnding;
+import io.synap.replication.log.LogFiles;
+import io.synap.replication.log.LogScanResult;
+import io.synap.replication.log.LogScanner;
+import io.synap.replication.log.SegmentNames;
+import io.synap.replication.snapshot.StorageManifest;
+import io.synap.replication.snapshot.ManifestFile;
+import io.synap.replication.snapshot.SnapshotFiles;
+import io.synap.replication.snapshot.SnapshotInfo;
+import io.synap.replication.snapshot.SnapshotLoader;
+import io.synap.replication.snapshot.SnapshotReader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/**
+ * Loads the data of a directory: the newest snapshot, then the log after it. Confined to one thread; used once. It
+ * changes nothing until everything was read and verified.
+ */
+final class StartupRecovery {
+    /** The result of the recovery, with which the server continues. */
+    record Outcome(RecoveryReport report, StorageManifest manifest, List<LiveSegment> segments, long next) {}
+
+    private final Path directory;
+    private final FileStore files;
+    private final StateMachine machine;
+    private final int loadThreads;
+    /** Whether clients see only synced data. It is assumed that this was also true for the last run. */
+    private final boolean gated;
+
+    private final boolean follows;
+
+    private final Clock clock;
+    private final RandomGenerator random;
+
+    private long replayed;
+
+    StartupRecovery(
+            Path directory,
+            FileStore files,
+            StateMachine machine,
+            PersistenceOptions options,
+            Clock clock,
+            RandomGenerator random) {
+        this.directory = directory;
+        this.files = files;
+        this.machine = machine;
+        this.loadThreads = options.loadThreads();
+        this.gated = options.log().fsync() == FsyncPolicy.ALWAYS;
+        this.follows = options.follows();
+        this.clock = clock;
+        this.random = random;
+    }
+
+    Outcome run() throws IOException {
+        long began = clock.millis();
+        DataDirectory.refuseUnfinished(directory, files);
+        StorageManifest manifest = readOrCreate();
+        Optional<SnapshotInfo> snapshot = manifest.snapshots().stream().findFirst();
+        SequenceVector base = snapshot.map(SnapshotInfo::sequences).orElse(SequenceVector.ZERO);
+        if (snapshot.isPresent()) {
+            load(snapshot.get());
+        }
+        LogScanResult scan = replay(manifest, base);
+        refuseIfWrong(scan, base, manifest);
+
+        StorageManifest continued = continueHistory(manifest, scan);
+        settle(scan, continued);
+        RecoveryReport report = new RecoveryReport(
+                snapshot,
+                replayed,
+                bytesOf(scan),
+                scan.ending(),
+                scan.sequences(),
+                continued.history(),
+                clock.millis() - began);
+        List<LiveSegment> kept = LogFiles.starts(files, directory).stream()
+                .filter(segment -> segment.number() <= scan.end().segment())
+                .toList();
+        return new Outcome(report, continued, kept, scan.end().segment() + 1);
+    }
+
+    /** The manifest, or a new one if the directory is empty. */
+    private StorageManifest readOrCreate() throws IOException {
+        try {
+            if (ManifestFile.exists(files, directory)) {
+                return ManifestFile.read(files, directory);
+            }
+        } catch (CorruptDataException e) {
+            throw damaged(e.describe(), "The effect of a repair is not known yet.");
+        }
+        for (String name : files.list(directory)) {
+            if (SegmentNames.isSegment(name) || SnapshotFiles.isSnapshot(name)) {
+                throw damaged(
+                        directory + " contains " + name + ", but no " + ManifestFile.NAME,
+                        "The effect of a repair is not known yet.");
+            }
+        }
+        ReplicationHistory founded = new ReplicationHistory(HistoryId.random(random), new ReplicationHistory.Origin.Initial(), clock.millis());
+        StorageManifest manifest = new StorageManifest(List.of(founded), List.of(), 0);
+        ManifestFile.write(files, directory, manifest);
+        return manifest;
+    }
+
+    private void load(SnapshotInfo info) throws IOException {
+        Path path = info.path(directory);
+        try {
+            if (!files.exists(path)) {
+                throw new CorruptDataException(path, 0, "the snapshot is missing");
+            }
+            try (SnapshotReader reader = new SnapshotReader(files, path)) {
+                if (!reader.info().equals(info)) {
+                    throw new CorruptDataException(path, 0, "this is not the snapshot listed in the manifest");
+                }
+                SnapshotLoader.load(reader, machine, loadThreads);
+            }
+        } catch (CorruptDataException e) {
+            throw damaged(e.describe(), "The snapshot before it and the log are kept for this case.");
+        }
+    }
+
+    private LogScanResult replay(StorageManifest manifest, SequenceVector base) throws IOException {
+        List<Long> numbers = SegmentNames.list(files, directory);
+        if (manifest.segmentAtLeast() > 0 && (numbers.isEmpty() || numbers.getLast() < manifest.segmentAtLeast())) {
+            Path missing = SegmentNames.path(directory, manifest.segmentAtLeast());
+            throw damaged(
+                    missing + " is missing, the log's last segment or one before it",
+                    "The operations in it would be lost.");
+        }
+        long first = LogFiles.firstNeeded(LogFiles.starts(files, directory), base);
+        if (first < 0 && manifest.segmentAtLeast() > 0) {
+            throw damaged(
+                    "the log in " + directory + " starts after the end of the snapshots",
+                    "The operations in between would be lost.");
+        }
+        // The manifest's segment can end with a torn mark, even if the snapshot contains all its operations.
+        LogScanResult scan = scan(numbers, Math.clamp(first, 0, manifest.segmentAtLeast()));
+        boolean isDamaged = scan.ending() instanceof LogEnding.Broken || !base.isWithin(scan.sequences());
+        // Damage before the first needed segment loses nothing.
+        boolean isHarmless = manifest.segmentAtLeast() < first && scan.end().segment() < first;
+        return isDamaged && isHarmless ? scan(numbers, first) : scan;
+    }
+
+    private LogScanResult scan(List<Long> numbers, long from) throws IOException {
+        return new LogScanner(files, directory, this::replayOne)
+                .scan(numbers.stream().filter(number -> number >= from).toList());
+    }
+
+    private void replayOne(int shard, long sequence, long time, long operation) {
+        long present = machine.sequence(shard);
+        if (sequence <= present) {
+            return;
+        }
+        if (sequence != EncodedOperation.sequenceAfter(present, operation)) {
+            throw new IllegalStateException("the state is at sequence " + present);
+        }
+        machine.replay(shard, sequence, time, operation);
+        replayed++;
+    }
+
+    private void refuseIfWrong(LogScanResult scan, SequenceVector base, StorageManifest manifest) throws IOException {
+        if (scan.ending() instanceof LogEnding.Broken broken) {
+            throw damaged(
+                    broken.damage().describe() + ", in a part that was already durable",
+                    DataLossMessage.loss(scan.sequences().max(base), broken.damage()));
+        }
+        if (!base.isWithin(scan.sequences())) {
+            throw damaged(
+                    "the log in %s ends at segment %d, byte %d, before the end of the snapshot"
+                            .formatted(
+                                    directory, scan.end().segment(), scan.end().offset()),
+                    "The snapshot is complete; operations after it may be lost.");
+        }
+        if (scan.end().segment() < manifest.segmentAtLeast()) {
+            throw damaged(
+                    SegmentNames.path(directory, manifest.segmentAtLeast()) + " was in use, but no longer exists",
+                    "The operations in it would be lost.");
+        }
+        Optional<HistoryId> unknownHistory = manifest.unknownHistory(scan.histories());
+        if (unknownHistory.isPresent()) {
+            throw damaged(
+                    "the log contains history " + unknownHistory.get() + ", which the manifest does not list",
+                    "It may contain files of another data directory.");
+        }
+    }
+
+    private static boolean mayHaveLost(LogEnding ending) {
+        return switch (ending) {
+            case LogEnding.Empty ignored -> false;
+            case LogEnding.Closed ignored -> false;
+            case LogEnding.Unclosed ignored -> true;
+            case LogEnding.Torn ignored -> true;
+            case LogEnding.Broken ignored -> true;
+        };
+    }
+
+    /**
+     * Continues in a new history if operations may be missing or if this is a copy, unless the last start already
+     * created one and did nothing else.
+     */
+    private StorageManifest continueHistory(StorageManifest manifest, LogScanResult scan) {
+        if (follows) {
+            return manifest.original();
+        }
+        SequenceVector sequences = scan.sequences();
+        ReplicationHistory.Cause cause = ReplicationHistory.Cause.RESTORE;
+        if (!manifest.isCopy()) {
+            ReplicationHistory present = manifest.history();
+            boolean unused = !scan.histories().contains(present.id()) && present.branchesAt(sequences);
+            if (unused || !mayHaveLost(scan.ending())) {
+                return manifest;
+            }
+            boolean nothingSeen = gated && !present.beginsAfterLossAt(sequences);
+            cause = nothingSeen ? ReplicationHistory.Cause.HARD_STOP : ReplicationHistory.Cause.UNCLEAN_START;
+        }
+        return manifest.branched(HistoryId.random(random), sequences, cause, clock.millis());
+    }
+
+    /** From here on the directory is changed. After a crash at any point the next start has the same result. */
+    private void settle(LogScanResult scan, StorageManifest manifest) throws IOException {
+        LogFiles.cut(files, directory, scan.end());
+        LogFiles.makeDurable(files, directory, scan);
+        ManifestFile.write(files, directory, manifest);
+        LogFiles.sweep(files, directory);
+        SnapshotFiles.sweep(files, directory, manifest);
+    }
+
+    private long bytesOf(LogScanResult scan) throws IOException {
+        return LogFiles.bytes(files, directory, scan.segments());
+    }
+
+    private StartRefusedException damaged(String what, String loss) {
+        return StartRefusedException.damaged(directory, what, loss);
+    }
+}

@@ -1,0 +1,135 @@
+package io.synap.replication.backup;
+
+import io.synap.replication.DataDirectory;
+import io.synap.replication.NodePersistence;
+import io.synap.replication.clock.PersistedClock;
+import io.synap.replication.consensus.FeatureLevelFile;
+import io.synap.replication.doctor.DataDirectoryDoctor;
+import io.synap.replication.doctor.IntegrityReport;
+import io.synap.replication.doctor.RepairPlan;
+import io.synap.replication.files.FileCopy;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.log.LiveSegment;
+import io.synap.replication.log.LogFiles;
+import io.synap.replication.log.LogPosition;
+import io.synap.replication.log.SegmentNames;
+import io.synap.replication.snapshot.StorageManifest;
+import io.synap.replication.snapshot.ManifestFile;
+import io.synap.replication.snapshot.SnapshotFiles;
+import io.synap.replication.snapshot.SnapshotInfo;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/** Copies the files of a manifest into an empty directory and verifies them. Confined to one thread. */
+final class BackupCopyJob {
+    /** Further files that the next start needs. */
+    private static final List<String> EXTRA_FILES = List.of(PersistedClock.NAME, FeatureLevelFile.NAME);
+
+    private final FileStore files;
+    private final Path source;
+    private final Path target;
+    private int count;
+    private long bytes;
+
+    BackupCopyJob(FileStore files, Path source, Path target) {
+        this.files = files;
+        this.source = source;
+        this.target = target;
+    }
+
+    /** Copies snapshots and log segments; the log is copied up to {@code end}. */
+    BackupReport run(StorageManifest manifest, List<Long> segments, LogPosition end) throws IOException {
+        copy(manifest, segments, end);
+        return finish(manifest);
+    }
+
+    /** The first step of {@link #run}. */
+    void copy(StorageManifest manifest, List<Long> segments, LogPosition end) throws IOException {
+        begin();
+        for (SnapshotInfo snapshot : manifest.snapshots()) {
+            copy(snapshot.fileName(), Long.MAX_VALUE);
+        }
+        for (long number : segments) {
+            if (number <= end.segment()) {
+                String name = SegmentNames.path(source, number).getFileName().toString();
+                copy(name, number == end.segment() ? end.offset() : Long.MAX_VALUE);
+            }
+        }
+        for (String name : EXTRA_FILES) {
+            if (files.exists(source.resolve(name))) {
+                copy(name, Long.MAX_VALUE);
+            }
+        }
+    }
+
+    /** Counts the segments after this one, which the caller has added to the copy. */
+    void countAfter(long segment) throws IOException {
+        List<LiveSegment> added = LogFiles.starts(files, target).stream()
+                .filter(each -> each.number() > segment)
+                .toList();
+        count += added.size();
+        bytes += LogFiles.bytes(files, target, added);
+    }
+
+    /** The last step of {@link #run}: writes the manifest, and verifies the copy. */
+    BackupReport finish(StorageManifest manifest) throws IOException {
+        files.syncDirectory(target);
+        ManifestFile.write(files, target, manifest);
+        RepairPlan content = verified(target, doctor(files).examineUnfinished(target));
+        files.delete(unfinished());
+        files.syncDirectory(target);
+        return new BackupReport(target, content.kept(), count, bytes, List.of());
+    }
+
+    /** Reads a directory that is not in use, and fails unless everything is valid. */
+    static RepairPlan examine(FileStore files, Path directory) throws IOException {
+        return verified(directory, doctor(files).examineUnlocked(directory));
+    }
+
+    private static DataDirectoryDoctor doctor(FileStore files) {
+        return new DataDirectoryDoctor(files, Clock.systemUTC(), RandomGenerator.getDefault());
+    }
+
+    private static RepairPlan verified(Path directory, IntegrityReport examination) throws IOException {
+        if (examination.isDamaged()) {
+            throw new IOException(directory + " is damaged:\n" + examination.describe());
+        }
+        return examination.plan();
+    }
+
+    /** Marks the directory as unfinished. It must be empty, or contain only files of an interrupted copy. */
+    private void begin() throws IOException {
+        files.createDirectories(target);
+        boolean again = files.exists(unfinished());
+        for (String name : files.list(target)) {
+            if (again && isCopied(name)) {
+                files.delete(target.resolve(name));
+            } else if (!name.equals(NodePersistence.LOCK) && !name.equals(DataDirectory.UNFINISHED)) {
+                throw new IOException(target + " is not empty: it contains " + name);
+            }
+        }
+        if (!again) {
+            files.create(unfinished()).close();
+        }
+        files.syncDirectory(target);
+    }
+
+    private Path unfinished() {
+        return target.resolve(DataDirectory.UNFINISHED);
+    }
+
+    private static boolean isCopied(String name) {
+        return SegmentNames.isSegment(name)
+                || SnapshotFiles.isSnapshot(name)
+                || EXTRA_FILES.contains(name)
+                || name.startsWith(ManifestFile.NAME);
+    }
+
+    private void copy(String name, long bytesMax) throws IOException {
+        bytes += FileCopy.copy(files, source.resolve(name), target.resolve(name), bytesMax);
+        count++;
+    }
+}

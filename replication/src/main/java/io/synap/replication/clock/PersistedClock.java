@@ -1,0 +1,78 @@
+package io.synap.replication.clock;
+
+import io.synap.replication.damage.CorruptDataException;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.files.ChecksummedTextFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The state's time at the last stop. With it, the next start continues the time even if the wall clock was changed.
+ *
+ * @param boot identifies the machine's boot during which the server ran; empty if unknown
+ * @param bootedMillis the state's time at that boot
+ * @param wallAheadMillis how far the wall clock was ahead of the state's time; negative if it was behind
+ * @param shownAheadMillis how far the clock that clients see was ahead: in a cluster it can differ from the wall clock
+ */
+public record PersistedClock(String boot, long bootedMillis, long wallAheadMillis, long shownAheadMillis) {
+    /** The name of the file. */
+    public static final String NAME = "CLOCK";
+
+    /** The value if the server has never run or its file is missing. */
+    public static final PersistedClock NONE = new PersistedClock("", 0, 0);
+
+    private static final Logger LOG = LoggerFactory.getLogger(PersistedClock.class);
+    private static final String HEADER = "synap-clock 1";
+
+    /** The time of a server whose clients see the wall clock. */
+    public PersistedClock(String boot, long bootedMillis, long wallAheadMillis) {
+        this(boot, bootedMillis, wallAheadMillis, wallAheadMillis);
+    }
+
+    /** Replaces the file in the directory durably. */
+    public void write(FileStore files, Path directory) throws IOException {
+        ChecksummedTextFile.write(
+                files,
+                directory,
+                NAME,
+                "%s\nboot %d %s\nwall-ahead %d\nshown-ahead %d\n"
+                        .formatted(HEADER, bootedMillis, boot, wallAheadMillis, shownAheadMillis));
+    }
+
+    /** The largest difference of a value to that of another time. */
+    public long differenceMillis(PersistedClock other) {
+        return Math.max(
+                Math.abs(bootedMillis - other.bootedMillis),
+                Math.max(
+                        Math.abs(wallAheadMillis - other.wallAheadMillis),
+                        Math.abs(shownAheadMillis - other.shownAheadMillis)));
+    }
+
+    /** Reads the file; {@link #NONE} if it is missing or damaged. */
+    public static PersistedClock read(FileStore files, Path directory) {
+        Path path = directory.resolve(NAME);
+        try {
+            return files.exists(path) ? parse(ChecksummedTextFile.read(files, path)) : NONE;
+        } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException damaged) {
+            String why = damaged instanceof CorruptDataException of ? of.what() : damaged.getMessage();
+            LOG.warn("{} is ignored: {}; the time continues with the wall clock", path, why);
+            return NONE;
+        }
+    }
+
+    private static PersistedClock parse(String text) {
+        String[] lines = text.split("\n", -1);
+        if (!lines[0].equals(HEADER)) {
+            throw new IllegalArgumentException("unknown format: " + lines[0]);
+        }
+        String[] booted = lines[1].split(" ", -1);
+        long ahead = value(lines[2]);
+        return new PersistedClock(booted[2], Long.parseLong(booted[1]), ahead, lines[3].isEmpty() ? ahead : value(lines[3]));
+    }
+
+    private static long value(String line) {
+        return Long.parseLong(line.split(" ", -1)[1]);
+    }
+}

@@ -1,0 +1,152 @@
+package io.synap.replication.doctor;
+
+import io.synap.replication.DataDirectory;
+import io.synap.replication.files.FileCopy;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.history.HistoryId;
+import io.synap.replication.log.LogFiles;
+import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.SegmentNames;
+import io.synap.replication.snapshot.StorageManifest;
+import io.synap.replication.snapshot.ManifestFile;
+import io.synap.replication.snapshot.SnapshotFiles;
+import io.synap.replication.snapshot.SnapshotInfo;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/** Checks and repairs the data directory of a stopped server. Thread-safe: it locks the directory while it works. */
+public final class DataDirectoryDoctor {
+    private final FileStore files;
+    private final Clock clock;
+    private final RandomGenerator random;
+
+    public DataDirectoryDoctor(FileStore files, Clock clock, RandomGenerator random) {
+        this.files = files;
+        this.clock = clock;
+        this.random = random;
+    }
+
+    /**
+     * Reads everything and changes nothing.
+     *
+     * @throws IOException if the directory is in use or cannot be read
+     */
+    public IntegrityReport examine(Path directory) throws IOException {
+        try (Closeable _ = DataDirectory.lock(directory, files)) {
+            return examineUnlocked(directory);
+        }
+    }
+
+    /** Checks a directory that no server can use, such as a backup. */
+    public IntegrityReport examineUnlocked(Path directory) throws IOException {
+        DataDirectory.refuseUnfinished(directory, files);
+        return examineUnfinished(directory);
+    }
+
+    /** Checks a copy that stays marked as unfinished until it is verified. */
+    public IntegrityReport examineUnfinished(Path directory) throws IOException {
+        return new IntegrityChecker(files, directory).examine();
+    }
+
+    /**
+     * Executes the plan of an examination, so that the server can start. Files that are not kept are moved into a
+     * separate directory. It does nothing if there is no damage.
+     *
+     * @return the result of the examination
+     */
+    public IntegrityReport repair(Path directory) throws IOException {
+        try (Closeable _ = DataDirectory.lock(directory, files)) {
+            DataDirectory.refuseUnfinished(directory, files);
+            IntegrityChecker examiner = new IntegrityChecker(files, directory);
+            IntegrityReport examination = examiner.examine();
+            if (!examination.isDamaged()) {
+                return examination;
+            }
+            executePlan(directory, examination.plan(), examiner.manifest());
+            return examination;
+        }
+    }
+
+    private void executePlan(Path directory, RepairPlan plan, Optional<StorageManifest> before) throws IOException {
+        HistoryId id = HistoryId.random(random);
+        StorageManifest known = before.isPresent() ? before.get() : rebuilt(directory, plan);
+        long next = SegmentNames.list(files, directory).stream().reduce(0L, Math::max) + 1;
+        quarantine(directory, plan);
+        boolean logKept = plan.firstSegment() >= 0;
+        ManifestFile.write(
+                files,
+                directory,
+                known.withSnapshots(plan.base().stream().toList())
+                        .withSegmentAtLeast(logKept ? plan.end().segment() : next)
+                        .branched(id, plan.kept(), ReplicationHistory.Cause.REPAIR, clock.millis()));
+        if (!logKept) {
+            // Without a log after the base an empty log is created. This follows the manifest, which must contain its
+            // history.
+            LogFiles.open(files, directory, LogOptions.empty(), id, next, List.of(), plan.kept(), clock, random)
+                    .close();
+        }
+    }
+
+    private void quarantine(Path directory, RepairPlan plan) throws IOException {
+        Path aside = emptyFolder(directory);
+        String base = plan.base().map(SnapshotInfo::fileName).orElse("");
+        for (String name : SnapshotFiles.list(files, directory)) {
+            if (!name.equals(base)) {
+                files.rename(directory.resolve(name), aside.resolve(name));
+            }
+        }
+        for (long number : SegmentNames.list(files, directory)) {
+            Path path = SegmentNames.path(directory, number);
+            Path target = aside.resolve(path.getFileName());
+            if (number == plan.end().segment() && plan.firstSegment() >= 0) {
+                FileCopy.copy(files, path, target, Long.MAX_VALUE);
+                LogFiles.truncate(files, directory, plan.end());
+            } else if (plan.firstSegment() < 0
+                    || number < plan.firstSegment()
+                    || number > plan.end().segment()) {
+                files.rename(path, target);
+            }
+        }
+        if (ManifestFile.exists(files, directory)) {
+            Path copy = aside.resolve(ManifestFile.NAME);
+            FileCopy.copy(files, directory.resolve(ManifestFile.NAME), copy, Long.MAX_VALUE);
+        }
+        files.syncDirectory(aside);
+        files.syncDirectory(directory);
+    }
+
+    /** A new directory for each repair, even directly after an interrupted one. */
+    private Path emptyFolder(Path directory) throws IOException {
+        for (long millis = clock.millis(); ; millis++) {
+            Path folder = directory.resolve("damaged-" + millis);
+            files.createDirectories(folder);
+            if (files.list(folder).isEmpty()) {
+                return folder;
+            }
+        }
+    }
+
+    /** Creates a manifest from the histories in the kept segments and snapshot. */
+    private StorageManifest rebuilt(Path directory, RepairPlan plan) throws IOException {
+        LinkedHashSet<HistoryId> ids = new LinkedHashSet<>();
+        plan.base().ifPresent(info -> ids.add(info.history()));
+        for (long number : SegmentNames.list(files, directory)) {
+            if (number >= plan.firstSegment() && number <= plan.end().segment()) {
+                ids.add(LogFiles.historyOf(files, directory, number));
+            }
+        }
+        if (ids.isEmpty()) {
+            ids.add(HistoryId.random(random));
+        }
+        ReplicationHistory.Origin unknown = new ReplicationHistory.Origin.Initial();
+        return new StorageManifest(
+                ids.stream().map(id -> new ReplicationHistory(id, unknown, clock.millis())).toList(), List.of(), 0);
+    }
+}

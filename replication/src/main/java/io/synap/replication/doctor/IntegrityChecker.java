@@ -1,0 +1,214 @@
+package io.synap.replication.doctor;
+
+import io.synap.replication.damage.CorruptDataException;
+import io.synap.replication.doctor.IntegrityFinding.Severity;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.LiveSegment;
+import io.synap.replication.log.LogCorruption;
+import io.synap.replication.log.LogEnding;
+import io.synap.replication.log.LogFiles;
+import io.synap.replication.log.LogPosition;
+import io.synap.replication.log.LogScanResult;
+import io.synap.replication.log.LogScanner;
+import io.synap.replication.log.SegmentNames;
+import io.synap.replication.snapshot.StorageManifest;
+import io.synap.replication.snapshot.ManifestFile;
+import io.synap.replication.snapshot.SnapshotFiles;
+import io.synap.replication.snapshot.SnapshotInfo;
+import io.synap.replication.snapshot.SnapshotReader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads and checks a directory once, without changing it. Confined to one thread; used once. */
+final class IntegrityChecker {
+    private final FileStore files;
+    private final Path directory;
+    private final List<IntegrityFinding> findings = new ArrayList<>();
+    private final List<SnapshotInfo> whole = new ArrayList<>();
+    private Optional<StorageManifest> manifest = Optional.empty();
+    private SequenceVector farthest = SequenceVector.ZERO;
+
+    IntegrityChecker(FileStore files, Path directory) {
+        this.files = files;
+        this.directory = directory;
+    }
+
+    IntegrityReport examine() throws IOException {
+        examineManifest();
+        examineSnapshots();
+        List<Long> numbers = SegmentNames.list(files, directory);
+        examineLog(numbers);
+        return new IntegrityReport(List.copyOf(findings), plan(numbers));
+    }
+
+    /** The manifest, if it is valid. */
+    Optional<StorageManifest> manifest() {
+        return manifest;
+    }
+
+    private void add(Severity severity, String text) {
+        findings.add(new IntegrityFinding(severity, text));
+    }
+
+    private void examineManifest() throws IOException {
+        if (!ManifestFile.exists(files, directory)) {
+            add(Severity.DAMAGE, "%s contains no %s".formatted(directory, ManifestFile.NAME));
+            return;
+        }
+        try {
+            StorageManifest read = ManifestFile.read(files, directory);
+            manifest = Optional.of(read);
+            add(
+                    Severity.NOTE,
+                    "the manifest is valid: history %s, %d snapshots"
+                            .formatted(read.history().id(), read.snapshots().size()));
+        } catch (CorruptDataException e) {
+            add(Severity.DAMAGE, e.describe());
+        }
+    }
+
+    private void examineSnapshots() throws IOException {
+        List<String> present = SnapshotFiles.list(files, directory);
+        List<String> listed = manifest.map(known ->
+                        known.snapshots().stream().map(SnapshotInfo::fileName).toList())
+                .orElse(present);
+        for (String name : listed) {
+            if (present.contains(name)) {
+                examineSnapshot(directory.resolve(name));
+            } else {
+                add(Severity.DAMAGE, directory.resolve(name) + " is missing");
+            }
+        }
+    }
+
+    private void examineSnapshot(Path path) throws IOException {
+        try (SnapshotReader reader = new SnapshotReader(files, path)) {
+            SnapshotInfo info = reader.info();
+            farthest = farthest.max(info.sequences());
+            reader.verify();
+            boolean listed =
+                    manifest.map(known -> known.snapshots().contains(info)).orElse(true);
+            if (!listed) {
+                add(Severity.DAMAGE, path + " is not the snapshot that the manifest lists");
+                return;
+            }
+            whole.add(info);
+            add(
+                    Severity.NOTE,
+                    "%s is valid: %d operations, taken %s"
+                            .formatted(path, info.sequences().total(), Instant.ofEpochMilli(info.takenMillis())));
+        } catch (CorruptDataException e) {
+            add(Severity.DAMAGE, e.describe());
+        }
+    }
+
+    private void examineLog(List<Long> numbers) throws IOException {
+        LogScanResult scan = scan(numbers);
+        farthest = farthest.max(scan.sequences());
+        switch (scan.ending()) {
+            case LogEnding.Empty ignored -> add(Severity.NOTE, "the log is empty");
+            case LogEnding.Closed ignored ->
+                add(Severity.NOTE, "the log is valid, %s, and was closed".formatted(size(scan)));
+            case LogEnding.Unclosed ignored ->
+                add(Severity.NOTE, "the log is valid, %s; it was not closed".formatted(size(scan)));
+            case LogEnding.Torn torn ->
+                add(
+                        Severity.WARNING,
+                        "%s; %s; this part was not durable yet, and the next start removes it"
+                                .formatted(torn.damage().describe(), extent(torn.damage())));
+            case LogEnding.Broken broken ->
+                add(
+                        Severity.DAMAGE,
+                        "%s; %s; this part was already durable"
+                                .formatted(broken.damage().describe(), extent(broken.damage())));
+        }
+        examineReach(numbers, scan);
+        Optional<HistoryId> unknownHistory = manifest.flatMap(known -> known.unknownHistory(scan.histories()));
+        if (unknownHistory.isPresent()) {
+            add(
+                    Severity.DAMAGE,
+                    "the log contains history " + unknownHistory.get() + ", which the manifest does not list");
+            // A repair creates a new manifest from the log.
+            manifest = Optional.empty();
+        }
+    }
+
+    /** Checks whether the log starts and ends where manifest and snapshots require it. */
+    private void examineReach(List<Long> numbers, LogScanResult scan) throws IOException {
+        long atLeast = manifest.map(StorageManifest::segmentAtLeast).orElse(0L);
+        if (scan.end().segment() < atLeast && !(scan.ending() instanceof LogEnding.Broken)) {
+            add(Severity.DAMAGE, SegmentNames.path(directory, atLeast) + ", which was in use, is missing or empty");
+        }
+        if (numbers.isEmpty()) {
+            return;
+        }
+        List<LiveSegment> starts = LogFiles.starts(files, directory);
+        List<SequenceVector> bases = new ArrayList<>();
+        whole.forEach(info -> bases.add(info.sequences()));
+        if (bases.isEmpty()) {
+            bases.add(SequenceVector.ZERO);
+        }
+        for (SequenceVector base : bases) {
+            if (atLeast > 0 && LogFiles.firstNeeded(starts, base) < 0) {
+                add(Severity.DAMAGE, "the log starts after the end of the snapshots");
+            } else if (!base.isWithin(scan.sequences()) && !(scan.ending() instanceof LogEnding.Broken)) {
+                add(Severity.DAMAGE, "the log ends before the end of a snapshot");
+            }
+        }
+    }
+
+    private static String size(LogScanResult scan) {
+        return "%d operations in %d segments"
+                .formatted(scan.operations(), scan.segments().size());
+    }
+
+    private String extent(LogCorruption damage) {
+        farthest = farthest.max(damage.farthest());
+        String bytes = "%d bytes follow".formatted(damage.bytesBehind());
+        return damage.readable()
+                ? "%s, with operations of %s to %s"
+                        .formatted(
+                                bytes, Instant.ofEpochMilli(damage.timeFrom()), Instant.ofEpochMilli(damage.timeTo()))
+                : bytes;
+    }
+
+    private LogScanResult scan(List<Long> numbers) throws IOException {
+        return new LogScanner(files, directory, (shard, sequence, time, operation) -> {}).scan(numbers);
+    }
+
+    /**
+     * Tries every snapshot as the base, and also an empty state, and chooses the one that keeps the most operations.
+     */
+    private RepairPlan plan(List<Long> numbers) throws IOException {
+        List<LiveSegment> starts = LogFiles.starts(files, directory);
+        List<RepairPlan> plans = new ArrayList<>();
+        for (SnapshotInfo info : whole) {
+            plans.add(planFrom(Optional.of(info), starts, numbers));
+        }
+        plans.add(planFrom(Optional.empty(), starts, numbers));
+        return Collections.max(
+                plans, Comparator.comparingLong(plan -> plan.kept().total()));
+    }
+
+    private RepairPlan planFrom(Optional<SnapshotInfo> base, List<LiveSegment> starts, List<Long> numbers)
+            throws IOException {
+        SequenceVector from = base.map(SnapshotInfo::sequences).orElse(SequenceVector.ZERO);
+        long first = LogFiles.firstNeeded(starts, from);
+        if (first >= 0) {
+            LogScanResult scan =
+                    scan(numbers.stream().filter(number -> number >= first).toList());
+            if (from.isWithin(scan.sequences())) {
+                return new RepairPlan(base, first, scan.end(), scan.sequences(), farthest, true);
+            }
+        }
+        return new RepairPlan(base, -1, LogPosition.START, from, farthest, false);
+    }
+}

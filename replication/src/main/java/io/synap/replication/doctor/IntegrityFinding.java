@@ -1,0 +1,14 @@
+package io.synap.replication.doctor;
+
+/** A result of checking a data directory. */
+public record IntegrityFinding(Severity severity, String text) {
+    /** What a finding means for the next start. */
+    public enum Severity {
+        /** Information only; the server starts. */
+        NOTE,
+        /** The server starts, but data that was not durable yet is lost. */
+        WARNING,
+        /** The server refuses to start, or an older snapshot kept for recovery is damaged. */
+        DAMAGE
+    }
+}

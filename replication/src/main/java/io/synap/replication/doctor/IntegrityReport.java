@@ -1,0 +1,62 @@
+package io.synap.replication.doctor;
+
+import io.synap.protocol.HashSlots;
+import io.synap.replication.doctor.IntegrityFinding.Severity;
+import io.synap.replication.history.SequenceVector;
+import java.util.List;
+
+/** The problems found in a data directory, and what a repair would do. Immutable. */
+public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) {
+    /** Whether the server would refuse to start, or an older snapshot kept for recovery is damaged. */
+    public boolean isDamaged() {
+        return findings.stream().anyMatch(finding -> finding.severity() == Severity.DAMAGE);
+    }
+
+    /** A description in several lines. */
+    public String describe() {
+        StringBuilder text = new StringBuilder();
+        for (IntegrityFinding finding : findings) {
+            text.append("%-8s%s\n".formatted(finding.severity(), finding.text()));
+        }
+        if (isDamaged()) {
+            text.append(describePlan(plan));
+        } else {
+            text.append("Nothing to repair.\n");
+        }
+        return text.toString();
+    }
+
+    private static String describePlan(RepairPlan plan) {
+        if (plan.keepsNothing()) {
+            return """
+                A repair could keep no data: the server would start empty.
+                Restore a backup instead. A repair moves all files aside and deletes nothing.
+                """;
+        }
+        StringBuilder text = new StringBuilder("A repair would keep ");
+        text.append(plan.base().map(info -> info.fileName() + " and ").orElse("the log from its beginning and "));
+        text.append(
+                plan.firstSegment() < 0
+                        ? "no log"
+                        : "the log up to segment %d, byte %d"
+                                .formatted(plan.end().segment(), plan.end().offset()));
+        text.append(": %d operations. It would lose %d known operations%s.\n"
+                .formatted(plan.kept().total(), plan.lost(), perShard(plan.kept(), plan.farthest())));
+        if (!plan.wholeLog()) {
+            text.append("An operation on several shards may be incomplete.\n");
+        }
+        return text.append("Files that are not kept are moved aside, not deleted.\n")
+                .toString();
+    }
+
+    private static String perShard(SequenceVector kept, SequenceVector farthest) {
+        StringBuilder text = new StringBuilder();
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+            long lost = farthest.get(shard) - kept.get(shard);
+            if (lost > 0) {
+                text.append("%s shard %d: %d".formatted(text.isEmpty() ? " (" : ",", shard, lost));
+            }
+        }
+        return text.isEmpty() ? "" : text.append(')').toString();
+    }
+}

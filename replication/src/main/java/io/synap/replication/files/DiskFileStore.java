@@ -1,0 +1,170 @@
+package io.synap.replication.files;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The operating system's file system. Thread-safe. */
+public final class DiskFileStore implements FileStore {
+    private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
+
+    private static final Logger LOG = LoggerFactory.getLogger(DiskFileStore.class);
+
+    @Override
+    public StoredFile create(Path file) throws IOException {
+        return new DiskFile(
+                file,
+                FileChannel.open(
+                        file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE));
+    }
+
+    @Override
+    public StoredFile open(Path file) throws IOException {
+        return new DiskFile(file, FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE));
+    }
+
+    @Override
+    public StoredFile openForReading(Path file) throws IOException {
+        return new DiskFile(file, FileChannel.open(file, StandardOpenOption.READ));
+    }
+
+    @Override
+    public boolean exists(Path file) {
+        return Files.exists(file);
+    }
+
+    @Override
+    public List<String> list(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(Files::isRegularFile)
+                    .map(file -> file.getFileName().toString())
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    @Override
+    public void createDirectories(Path directory) throws IOException {
+        if (Files.exists(directory) && !Files.isDirectory(directory)) {
+            throw new FileAlreadyExistsException(directory.toString(), null, "it is not a directory");
+        }
+        Path absolute = directory.toAbsolutePath().normalize();
+        Path parent = absolute.getParent();
+        if (parent == null || Files.exists(absolute)) {
+            return;
+        }
+        createDirectories(parent);
+        // The data is not for other users of the machine.
+        if (absolute.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            Files.createDirectories(absolute, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
+        } else {
+            Files.createDirectories(absolute);
+        }
+        syncDirectory(parent);
+    }
+
+    @Override
+    public void rename(Path from, Path to) throws IOException {
+        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    @Override
+    public void delete(Path file) throws IOException {
+        Files.delete(file);
+    }
+
+    @Override
+    public void syncDirectory(Path directory) throws IOException {
+        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+
+    @Override
+    public long freeBytes(Path directory) throws IOException {
+        return directory.toFile().getUsableSpace();
+    }
+
+    @Override
+    public Object identity(Path directory) throws IOException {
+        Object key = Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
+        return key == null ? directory.toRealPath() : key;
+    }
+
+    @Override
+    public Closeable watch(Path directory, Runnable action) {
+        try {
+            return new DirectoryWatch(directory, action);
+        } catch (IOException e) {
+            LOG.warn(
+                    "{} cannot be watched ({}); if it is deleted, this is noticed at the next fsync",
+                    directory,
+                    e.getMessage());
+            return () -> {};
+        }
+    }
+
+    /**
+     * Takes two locks. The lock of the directory stays valid whatever happens to its files, and a second attempt of
+     * this process does not release it. The lock of the file is for file systems that cannot lock directories, and for
+     * earlier versions. The process loses that lock as soon as it closes any handle of the file, so it is taken second.
+     */
+    @Override
+    public Closeable lock(Path file) throws IOException {
+        Path directory = file.toAbsolutePath().getParent();
+        int descriptor = directory == null ? NativeCalls.UNSUPPORTED : NativeCalls.open(directory);
+        Closeable outer = descriptor == NativeCalls.UNSUPPORTED ? () -> {} : () -> NativeCalls.close(descriptor);
+        try {
+            if (descriptor != NativeCalls.UNSUPPORTED && NativeCalls.isLockedByAnother(descriptor)) {
+                throw new FileLockedException(directory + " is locked by another process, or by this one");
+            }
+            FileChannel inner = lockFile(file);
+            return () -> {
+                try (outer) {
+                    inner.close();
+                }
+            };
+        } catch (IOException | RuntimeException e) {
+            outer.close();
+            throw e;
+        }
+    }
+
+    private static FileChannel lockFile(Path file) throws IOException {
+        FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        try {
+            FileLock lock = channel.tryLock();
+            if (lock == null) {
+                throw new FileLockedException(file + " is locked by another process");
+            }
+            channel.truncate(0);
+            // Information for users who want to know the owner; only the lock is relevant.
+            String owner = ProcessHandle.current().pid() + "\n";
+            channel.write(ByteBuffer.wrap(owner.getBytes(StandardCharsets.US_ASCII)), 0);
+            return channel;
+        } catch (OverlappingFileLockException e) {
+            channel.close();
+            throw new FileLockedException(file + " is already locked by this process");
+        } catch (IOException e) {
+            channel.close();
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,25 @@
+package io.synap.replication.log;
+
+/**
+ * How much space the disk has for the log. Segments reserve their space before they are used, so this is known in
+ * advance.
+ */
+public enum LogCapacity {
+    /** Enough for everything. */
+    ENOUGH("there is room for the log again"),
+    /** The rest is reserved for operations that free memory and disk space: deletes, acknowledgements, expiry. */
+    REMOVALS_ONLY("no space is left on the disk; the rest of the log is reserved for deletes"),
+    /** Nothing can be appended. */
+    NONE("no space is left on the disk, not even for deletes");
+
+    private final String description;
+
+    LogCapacity(String description) {
+        this.description = description;
+    }
+
+    /** A description for users. */
+    public String describe() {
+        return description;
+    }
+}

@@ -1,0 +1,63 @@
+package io.synap.replication.log;
+
+import io.synap.replication.history.SequenceVector;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The write-ahead log of a node. It stores operations, and tells when clients may see them: when a disk has them, or a
+ * majority of servers. Thread-safe; the operations of a shard are appended under its lock, in the order of their
+ * sequences.
+ *
+ * <p>A <em>log position</em> counts the bytes appended since the process started. It is not stored.
+ */
+public interface WriteAheadLog {
+    /**
+     * Whether each thread may append one record of this size. Must be checked before a shard's lock is taken, once for
+     * each append. Always false after a failure.
+     */
+    boolean hasCapacity(long bytes);
+
+    /** Runs the action when there is capacity again, or after a failure; on any thread, possibly at once. */
+    void whenCapacity(Runnable wake);
+
+    /** How much space the disk has. Callers must refuse operations that do not fit before {@link #hasCapacity}. */
+    LogCapacity capacity();
+
+    /** Whether the disk has space for a record of this size. */
+    boolean hasDiskCapacity(long bytes);
+
+    /**
+     * Appends an operation that this node has executed. Must be called under the shard's lock, after {@link #hasCapacity}.
+     *
+     * @return the log position that {@link #synced} must reach before anyone may rely on the operation
+     */
+    long append(int shard, long sequence, long time, long operation, int length);
+
+    /** Appends several operations as one record, under the locks of all their shards. */
+    long append(RecordBuilder parts);
+
+    /** Appends operations that another node has executed, under the locks of all their shards. */
+    long appendReplayed(RecordBuilder parts);
+
+    /** Ends a batch of appends. */
+    void endBatch();
+
+    /** Requests that {@link #synced} soon reaches everything appended so far, whatever the policy. */
+    void requestSync();
+
+    /**
+     * The log position that {@link #synced} must reach before clients may be shown what was read until now; 0 if they may be
+     * shown it at once. It proves that no other server has written meanwhile.
+     */
+    long readBarrier();
+
+    /** The committed sequences; null outside a cluster. */
+    @Nullable
+    SequenceVector sequences();
+
+    /** Everything before this log position is safe. */
+    long synced();
+
+    /** Adds a listener that is called when {@link #synced} has advanced. */
+    void onSynced(SyncListener listener);
+}

@@ -1,0 +1,87 @@
+package io.synap.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.replication.doctor.DataDirectoryDoctor;
+import io.synap.replication.files.FileCopy;
+import io.synap.replication.files.SimulatedFileStore;
+import io.synap.replication.history.HistoryId;
+import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.snapshot.ManifestFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The histories in the manifest, and those in the log. */
+final class HistoryBranchingTest {
+    private static final Path DIRECTORY = TestNode.DIRECTORY;
+    private final SimulatedFileStore files = new SimulatedFileStore();
+
+    private DataDirectoryDoctor doctor() {
+        return new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
+    }
+
+    /** More histories than the manifest keeps; the log still contains all of them. */
+    @ParameterizedTest
+    @EnumSource(FsyncPolicy.class)
+    void aServerThatIsStoppedHardAHundredTimesStartsAgain(FsyncPolicy policy) throws IOException {
+        for (int stop = 0; stop < 100; stop++) {
+            TestNode node = new TestNode(files, policy, stop);
+            assertThat(node.state().operations(3)).isEqualTo(stop);
+            node.awaitSynced(node.set(3, "a" + stop, new byte[1]));
+            files.killProcess();
+            node.abandon();
+        }
+        assertThat(doctor().examine(DIRECTORY).isDamaged()).isFalse();
+        try (TestNode node = new TestNode(files, policy, 100)) {
+            assertThat(node.state().operations(3)).isEqualTo(100);
+        }
+    }
+
+    /** So the manifest contains only histories in which something was done. */
+    @Test
+    void aStartInterruptedAfterTheManifestCreatesNoSecondHistory() throws IOException {
+        TestNode node = new TestNode(files, FsyncPolicy.EVERYSEC, 1);
+        node.awaitSynced(node.set(3, "a", new byte[1]));
+        files.killProcess();
+        node.abandon();
+        HistoryId started = HistoryId.NONE;
+        for (int seed = 2; seed < 5; seed++) {
+            files.failSyncs(path -> path.toString().endsWith("2.preparing"));
+            long random = seed;
+            assertThatThrownBy(() -> new TestNode(files, FsyncPolicy.EVERYSEC, random))
+                    .hasMessageContaining("simulated");
+            HistoryId present = ManifestFile.read(files, DIRECTORY).history().id();
+            assertThat(started).isIn(HistoryId.NONE, present);
+            started = present;
+        }
+        files.failSyncs(path -> false);
+        try (TestNode after = new TestNode(files, FsyncPolicy.EVERYSEC, 9)) {
+            assertThat(after.persistence().history().id()).isEqualTo(started);
+            assertThat(after.state().sequence(3)).as("numbers were skipped").isGreaterThan(1L << 32);
+        }
+    }
+
+    @Test
+    void theLogOfAnotherDirectoryIsFoundByTheDoctorToo() throws IOException {
+        Path other = Path.of("/other");
+        for (Path each : List.of(DIRECTORY, other)) {
+            try (TestNode node = new TestNode(each, files, TestNode.options(FsyncPolicy.OS), each.hashCode())) {
+                node.set(3, "a", new byte[1]);
+            }
+        }
+        files.delete(DIRECTORY.resolve(ManifestFile.NAME));
+        FileCopy.copy(files, other.resolve(ManifestFile.NAME), DIRECTORY.resolve(ManifestFile.NAME), Long.MAX_VALUE);
+        assertThatThrownBy(() -> new TestNode(files, FsyncPolicy.OS, 2)).hasMessageContaining("does not list");
+        assertThat(doctor().repair(DIRECTORY).describe()).contains("which the manifest does not list");
+        try (TestNode node = new TestNode(files, FsyncPolicy.OS, 3)) {
+            assertThat(node.state().operations(3)).isEqualTo(1);
+        }
+    }
+}

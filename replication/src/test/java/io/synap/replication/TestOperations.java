@@ -1,0 +1,18 @@
+package io.synap.replication;
+
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.KvOperation;
+
+/** Creates operations. */
+public final class TestOperations {
+    private TestOperations() {}
+
+    public static KvOperation.Set set(String key, byte[] value) {
+        return new KvOperation.Set(
+                Bytes.utf8(key),
+                Bytes.of(value),
+                new KvOperation.Expiry.None(),
+                new KvOperation.Condition.Always(),
+                false);
+    }
+}

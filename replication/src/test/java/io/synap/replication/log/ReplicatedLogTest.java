@@ -1,0 +1,320 @@
+package io.synap.replication.log;
+
+import static io.synap.replication.AwaitConditions.awaitTrue;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.protocol.operation.OperationCodec;
+import io.synap.replication.FakeStateMachine;
+import io.synap.replication.TestOperations;
+import io.synap.replication.SeededTestRunner;
+import io.synap.replication.TestNode;
+import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.SimulatedFileStore;
+import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.SequenceVector;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A leader and a follower; the test decides what is committed, and when. */
+final class ReplicatedLogTest {
+    private static final long TERM = 3;
+    private static final int SHARDS = 4;
+    private static final int LARGE_BYTES = 3 << 20;
+
+    /** A member: its state, its own log, and what it has committed. */
+    private static final class Member implements AutoCloseable {
+        private final FakeStateMachine state = new FakeStateMachine();
+        private final OperationLog own;
+        private final ReplicatedLog log;
+        private final NativeBuffer buffer = new NativeBuffer(LARGE_BYTES + 1_000);
+        private long time;
+
+        Member(long seed) throws IOException {
+            LogOptions options = new LogOptions(FsyncPolicy.OS, 64 << 10, 1 << 10, 4, 32 << 20, 8 << 20, 1_000);
+            own = LogFiles.open(
+                    new SimulatedFileStore(),
+                    TestNode.DIRECTORY,
+                    options,
+                    HistoryId.random(new Random(seed)),
+                    1,
+                    List.of(),
+                    SequenceVector.ZERO,
+                    Clock.systemUTC(),
+                    new Random(seed));
+            log = new ReplicatedLog(own, options, SequenceVector.ZERO, ReplicatedLog.LEASE_NANOS_MAX);
+        }
+
+        /** Executes a write as a leader does; returns the position that it waits for. */
+        long write(int shard, String key, int bytes) {
+            awaitTrue(() -> log.hasCapacity(bytes + 100L));
+            return append(shard, key, bytes);
+        }
+
+        long append(int shard, String key, int bytes) {
+            int length = OperationCodec.encode(TestOperations.set(key, new byte[bytes]), buffer.address());
+            long sequence = state.sequence(shard) + 1;
+            state.replay(shard, sequence, ++time, buffer.address());
+            long position = log.append(shard, sequence, time, buffer.address(), length);
+            log.endBatch();
+            return position;
+        }
+
+        boolean agree(long term, byte[] entry) {
+            try {
+                return log.applyCommitted(term, entry, this::replay);
+            } catch (IOException failed) {
+                throw new UncheckedIOException(failed);
+            }
+        }
+
+        private void replay(RecordBuilder record) {
+            for (int i = 0; i < record.count(); i++) {
+                state.replay(record.shard(i), record.sequence(i), record.time(), record.operation(i));
+            }
+            var _ = log.appendReplayed(record);
+        }
+
+        @Override
+        public void close() throws IOException {
+            log.close();
+            own.close();
+            buffer.close();
+        }
+    }
+
+    private final Member leader = new Member(1);
+    private final Member follower = new Member(2);
+    private final BlockingQueue<byte[]> proposed = new LinkedBlockingQueue<>(10_000);
+
+    ReplicatedLogTest() throws IOException {
+        leader.log.becomeLeader(TERM, proposed::add);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        leader.close();
+        follower.close();
+    }
+
+    private byte[] next() throws InterruptedException {
+        byte[] entry = proposed.poll(20, TimeUnit.SECONDS);
+        assertThat(entry).as("an entry").isNotNull();
+        return entry;
+    }
+
+    private void agreeUntil(long position) throws InterruptedException {
+        while (leader.log.synced() < position) {
+            byte[] entry = next();
+            assertThat(leader.agree(TERM, entry)).isTrue();
+            assertThat(follower.agree(TERM, entry)).isTrue();
+        }
+    }
+
+    private void assertSameContent() {
+        for (int shard = 0; shard < SHARDS; shard++) {
+            assertThat(follower.state.content(shard)).isEqualTo(leader.state.content(shard));
+        }
+        assertThat(follower.log.sequences()).isEqualTo(leader.log.sequences());
+    }
+
+    @Test
+    void whatIsCommittedIsTheSameOnEachMember() {
+        SeededTestRunner.run(3, seed -> {
+            Random random = new Random(seed);
+            long last = 0;
+            try {
+                for (int i = 0; i < 200; i++) {
+                    int bytes = random.nextInt(20) == 0 ? random.nextInt(100_000) : random.nextInt(300);
+                    last = leader.write(random.nextInt(SHARDS), "key" + random.nextInt(50), bytes);
+                    if (random.nextInt(4) == 0) {
+                        agreeUntil(last);
+                    }
+                }
+                agreeUntil(last);
+            } catch (InterruptedException stopped) {
+                throw new AssertionError(stopped);
+            }
+            assertSameContent();
+        });
+    }
+
+    @Test
+    void aRecordLargerThanAnEntryArrivesInPieces() throws InterruptedException {
+        long position = leader.write(1, "large", LARGE_BYTES);
+        byte[] first = next();
+        assertThat(first).hasSize(ReplicatedLog.ENTRY_BYTES_MAX);
+        assertThat(leader.agree(TERM, first)).isTrue();
+        assertThat(follower.agree(TERM, first)).isTrue();
+        assertThat(follower.log.isBetweenRecords()).isFalse();
+        assertThat(leader.log.synced()).isZero();
+        agreeUntil(position);
+        assertThat(follower.log.isBetweenRecords()).isTrue();
+        assertSameContent();
+    }
+
+    @Test
+    void nothingIsSafeBeforeItIsCommitted() throws InterruptedException {
+        long position = leader.write(1, "a", 10);
+        byte[] entry = next();
+        assertThat(leader.log.synced()).isLessThan(position);
+        assertThat(leader.own.appended()).isZero();
+        leader.agree(TERM, entry);
+        assertThat(leader.log.synced()).isEqualTo(position);
+        assertThat(leader.own.appended()).isPositive();
+    }
+
+    @Test
+    void aMissingEntryEndsTheLeadership() throws InterruptedException {
+        List<Throwable> reasons = new ArrayList<>();
+        leader.log.onStepDown(reasons::add);
+        long first = leader.write(1, "a", 10);
+        byte[] lost = next();
+        leader.write(1, "b", 10);
+        byte[] later = next();
+        follower.agree(TERM, later);
+        leader.agree(TERM, later);
+        assertThat(follower.state.operations(1)).isZero();
+        assertThat(leader.log.hasCapacity(1)).isFalse();
+        assertThat(reasons).hasSize(1);
+        // It comes too late, because another member can have taken over.
+        assertThat(leader.agree(TERM, lost)).isFalse();
+        assertThat(leader.log.synced()).isLessThan(first);
+        assertThat(leader.log.readBarrier()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 3})
+    void anEntryWhoseSequencesDoNotFollowIsIgnoredAsAWhole(long wrong) throws Exception {
+        agreeUntil(leader.write(1, "a", 10));
+        long safe = leader.log.synced();
+        byte[] entry = joined(misnumbered(2, 1), misnumbered(1, wrong));
+        byte[] later = misnumbered(3, 1);
+        ByteBuffer.wrap(later).putLong(Long.BYTES, leader.log.number() + 2);
+
+        assertThat(follower.agree(TERM, entry)).isTrue();
+        assertThat(follower.agree(TERM, later)).isTrue();
+        assertThat(leader.agree(TERM, entry)).isTrue();
+
+        assertThat(follower.log.sequences().total()).isEqualTo(1);
+        assertThat(leader.log.sequences().total()).isEqualTo(1);
+        assertThat(leader.log.synced()).isEqualTo(safe);
+        assertThat(leader.log.readBarrier()).as("it is deposed").isEqualTo(Long.MAX_VALUE);
+
+        follower.log.becomeLeader(TERM + 1, proposed::add);
+        long position = follower.write(1, "b", 10);
+        follower.agree(TERM + 1, next());
+        assertThat(follower.log.synced()).isEqualTo(position);
+    }
+
+    /** The entry of a leader that executes an operation with any sequence. */
+    private byte[] misnumbered(int shard, long sequence) throws InterruptedException {
+        int length = OperationCodec.encode(TestOperations.set("key", new byte[1]), leader.buffer.address());
+        var _ = leader.log.append(shard, sequence, 1, leader.buffer.address(), length);
+        leader.log.endBatch();
+        return next();
+    }
+
+    /** The first entry with the records of both. */
+    private static byte[] joined(byte[] first, byte[] second) {
+        int more = second.length - ReplicatedLog.HEADER_BYTES;
+        return ByteBuffer.allocate(first.length + more)
+                .put(first)
+                .put(second, ReplicatedLog.HEADER_BYTES, more)
+                .array();
+    }
+
+    @Test
+    void aMemberStopsIfItAloneHasIgnoredAnEntry() throws InterruptedException {
+        leader.write(1, "a", 10);
+        leader.agree(TERM, next());
+
+        assertThatThrownBy(() -> {
+                    for (int i = 0; i < ReplicatedLog.IN_FLIGHT_MAX; i++) {
+                        agreeUntil(leader.write(1, "b", 10));
+                    }
+                })
+                .hasMessageContaining("start it with an empty folder");
+    }
+
+    @Test
+    void nothingIsProposedAfterARefusal() throws InterruptedException {
+        leader.write(1, "a", 10);
+        next();
+        leader.log.stepDown(new IOException("refused"));
+        // A thread that had asked for capacity before may still append.
+        leader.append(1, "b", 10);
+        assertThat(leader.log.step()).isFalse();
+        assertThat(proposed).isEmpty();
+    }
+
+    @Test
+    void aMemberLeadsOnceBeforeItLoadsItsStateAgain() {
+        assertThatThrownBy(() -> leader.log.becomeLeader(TERM + 1, proposed::add)).isInstanceOf(IllegalStateException.class);
+    }
+
+    @Test
+    void anEntryOfAnEarlierTermIsIgnored() throws InterruptedException {
+        leader.write(1, "a", 10);
+        byte[] entry = next();
+        assertThat(follower.agree(TERM + 1, entry)).isTrue();
+        assertThat(follower.state.operations(1)).isZero();
+        assertThat(leader.agree(TERM + 1, entry)).isTrue();
+        assertThat(leader.log.hasCapacity(1)).isFalse();
+        assertThat(leader.log.synced()).isZero();
+    }
+
+    @Test
+    void aReadNeedsABarrierThatBeganAfterIt() throws InterruptedException {
+        long asked = leader.log.readBarrier();
+        assertThat(asked).isPositive();
+        byte[] proof = next();
+        // The entry was proposed before this read, so it proves nothing for it.
+        long later = leader.log.readBarrier();
+        assertThat(later).isGreaterThan(asked);
+        leader.agree(TERM, proof);
+        assertThat(leader.log.synced()).isEqualTo(asked);
+        leader.agree(TERM, next());
+        assertThat(leader.log.synced()).isEqualTo(later);
+        awaitTrue(this::isLeased);
+    }
+
+    @Test
+    void theLeaseEndsForGoodBeforeAnotherMemberIsAskedToLead() throws Exception {
+        agreeUntil(leader.write(1, "a", 10));
+        FutureTask<Boolean> resigning = new FutureTask<>(() -> leader.log.prepareTransfer(20_000));
+        Thread.startVirtualThread(resigning);
+        leader.agree(TERM, next());
+        assertThat(resigning.get()).isTrue();
+
+        assertThat(leader.log.readBarrier()).as("a read waits").isGreaterThan(leader.log.synced());
+
+        // Nobody has taken over yet, but the member that was asked still can.
+        leader.log.becomeLeader(TERM, proposed::add);
+        agreeUntil(leader.write(1, "b", 10));
+        assertThat(leader.log.readBarrier()).as("each read needs a proof").isGreaterThan(leader.log.synced());
+    }
+
+    /** Whether reads need no barrier, just after an entry was committed. */
+    private boolean isLeased() {
+        long position = leader.log.readBarrier();
+        byte[] entry = position == 0 ? null : proposed.poll();
+        if (entry != null) {
+            leader.agree(TERM, entry);
+        }
+        return position == 0;
+    }
+}

@@ -1,0 +1,50 @@
+package io.synap.server.call.kv;
+
+import io.synap.engine.StorageEngine;
+import io.synap.server.call.CommandLimits;
+import io.synap.server.call.CommandRegistry;
+import io.synap.server.call.system.ServerAdmin;
+import io.synap.server.kv.KvService;
+import java.util.random.RandomGenerator;
+
+/** Registers the key-value handlers. Confined to one event loop. */
+public final class KvHandlerRegistry {
+    private final KvServiceAdapter store;
+    private final KvReplyWriter replies;
+    private final SingleKeyRestHandlers key;
+    private final MultiKeyRestHandlers keys;
+
+    /** Adds the commands to the registry. */
+    public KvHandlerRegistry(
+            KvService commands,
+            StorageEngine engine,
+            CommandLimits limits,
+            ServerAdmin admin,
+            RandomGenerator random,
+            CommandRegistry registry) {
+        store = new KvServiceAdapter(commands);
+        replies = new KvReplyWriter(store, engine, admin, random);
+        MultiKeyOperations batches = new MultiKeyOperations(store, limits);
+        new KvHandlers(store, batches, replies).register(registry);
+        new KeyHandlers(store, batches, replies).register(registry);
+        new RateLimitHandlers(store).register(registry);
+        key = new SingleKeyRestHandlers(store, replies);
+        keys = new MultiKeyRestHandlers(store, batches, replies);
+    }
+
+    public KvServiceAdapter store() {
+        return store;
+    }
+
+    public KvReplyWriter replies() {
+        return replies;
+    }
+
+    public SingleKeyRestHandlers key() {
+        return key;
+    }
+
+    public MultiKeyRestHandlers keys() {
+        return keys;
+    }
+}

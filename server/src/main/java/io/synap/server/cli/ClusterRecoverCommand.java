@@ -1,0 +1,93 @@
+package io.synap.server.cli;
+
+import io.synap.engine.StorageEngine;
+import io.synap.engine.EngineOptions;
+import io.synap.engine.kv.AccessTracking;
+import io.synap.replication.consensus.ClusterRecovery;
+import io.synap.replication.consensus.ClusterMember;
+import io.synap.replication.consensus.FeatureLevelFile;
+import io.synap.replication.consensus.RaftLogTail;
+import io.synap.replication.copy.HashSeed;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.logging.Logging;
+import io.synap.server.node.FeatureLevel;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Makes a cluster from the folder of a stopped member, after the majority was lost. */
+@Command(
+        name = "recover",
+        description = "After a lost majority, make a cluster from the folder of a stopped member. Shows only the plan"
+                + " without --yes.",
+        mixinStandardHelpOptions = true)
+final class ClusterRecoverCommand implements Callable<Integer> {
+    static final String APPLIED_ONLY =
+            "Leave out the entries of a member's Raft log that it has not applied, although they can be acknowledged"
+                    + " writes.";
+
+    @Mixin
+    private ConfigOptions options = new ConfigOptions();
+
+    @Option(names = "--yes", description = "Recover. The former members can then join only with empty folders.")
+    private boolean confirmed;
+
+    @Option(names = "--applied-only", description = APPLIED_ONLY)
+    private boolean appliedOnly;
+
+    @Option(names = "--assume-down", paramLabel = "NAME", description = "Do not ask this member whether it runs.")
+    private List<String> assumedDown = new ArrayList<>();
+
+    @Override
+    public Integer call() throws IOException {
+        Logging.quiet();
+        SynapConfig config = options.load();
+        Path folder = config.persistence().dir().toAbsolutePath().normalize();
+        if (!DataDirectoryChecks.hasData(folder)) {
+            throw new IOException(folder + " contains no data of Synap; name the survivor's folder with --data");
+        }
+        DiskFileStore files = new DiskFileStore();
+        SecureRandom random = new SecureRandom();
+        FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, files, folder);
+        EngineOptions sizes = new EngineOptions(
+                HashSeed.of(files, folder, random),
+                AccessTracking.LRU,
+                Math.toIntExact(config.limits().valueBytesMax()));
+        try (StorageEngine engine = new StorageEngine(sizes);
+                ClusterRecovery recovery = new ClusterRecovery(files, folder, engine, Clock.systemUTC(), random)) {
+            print(recovery.plan(config.tls().ofMembers(), assumedDown));
+            if (confirmed) {
+                recovery.recover(!appliedOnly);
+            }
+        }
+        System.out.println(
+                confirmed
+                        ? "Recovered. Start this member as before, and then the others with empty folders."
+                        : "Nothing was recovered. Repeat the command with --yes, on one survivor only.");
+        return ExitCodes.OK;
+    }
+
+    private void print(ClusterRecovery.Plan plan) {
+        RaftLogTail.Summary tail = plan.tail();
+        System.out.println(
+                "former members: " + plan.members().stream().map(ClusterMember::name).collect(Collectors.joining(", ")));
+        System.out.println("last entry:     term " + tail.term() + ", index " + tail.index());
+        System.out.println("may be missing: writes that were acknowledged after " + plan.newest());
+        if (plan.missingEntries() > 0) {
+            System.out.println("warning: at least " + plan.missingEntries() + " committed entries are missing");
+        }
+        tail.warnings().forEach(each -> System.out.println("warning: " + each));
+        if (appliedOnly) {
+            System.out.println("warning: the tail is left out, with its acknowledged writes (--applied-only)");
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package io.synap.server.cli;
+
+import io.synap.replication.DataDirectory;
+import io.synap.replication.StartRefusedException;
+import io.synap.replication.clock.PersistedClock;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileLockedException;
+import io.synap.replication.log.SegmentNames;
+import io.synap.replication.snapshot.ManifestFile;
+import io.synap.replication.snapshot.SnapshotFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+
+/** Checks the folders that a user names, before a command writes to them. Stateless. */
+final class DataDirectoryChecks {
+    private DataDirectoryChecks() {}
+
+    /** Whether the folder exists and has a file of a server or a backup. */
+    static boolean hasData(Path folder) throws IOException {
+        if (!Files.isDirectory(folder)) {
+            return false;
+        }
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.map(file -> file.getFileName().toString()).anyMatch(DataDirectoryChecks::isData);
+        }
+    }
+
+    private static boolean isData(String name) {
+        return name.equals(ManifestFile.NAME)
+                || name.equals(PersistedClock.NAME)
+                || name.equals(DataDirectory.UNFINISHED)
+                || SegmentNames.isSegment(name)
+                || SnapshotFiles.isSnapshot(name);
+    }
+
+    /** Refuses a folder with other content, which would be taken for damaged data. */
+    static void refuseForeign(Path folder) throws IOException {
+        if (Files.isDirectory(folder) && !hasData(folder)) {
+            throw new IOException(folder.toAbsolutePath().normalize()
+                    + " contains no data of Synap: no MANIFEST, no log and no snapshot. Check the name of the folder.");
+        }
+    }
+
+    /** Whether another process, usually a server, has locked the folder. */
+    static boolean isInUse(Path folder) throws IOException {
+        try {
+            DataDirectory.lock(folder, new DiskFileStore()).close();
+            return false;
+        } catch (StartRefusedException refused) {
+            if (refused.getCause() instanceof FileLockedException) {
+                return true;
+            }
+            throw refused;
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package io.synap.server.cli;
+
+import io.synap.analysis.store.StorageBudget;
+import io.synap.analysis.store.MetadataStore;
+import io.synap.analysis.store.LogAnalysisCounters;
+import io.synap.analysis.worker.LogMiningWorker;
+import io.synap.cli.command.ClientCommand;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ServerAddress;
+import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.client.SynapClient;
+import io.synap.server.logging.Logging;
+import io.synap.server.telemetry.LogAnalysisMetrics;
+import io.synap.server.telemetry.ExpositionFormat;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.http.HttpServerOptions;
+import java.io.IOException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+
+/** Runs a worker of log analysis in a process of its own, as a client of a server. Stateless. */
+final class LogWorkerCommand {
+    private static final int THREADS_MAX = 64;
+    private static final long MEMORY_BYTES_MIN = 1 << 20;
+    private static final int METRICS_PORT = 15510;
+    private static final int METRICS_IDLE_SECONDS = 60;
+    private static final CliParameter<Long> THREADS = CliParameter.number(
+                    "--threads N", "", "Number of projects that are processed at a time; default: 1.")
+            .withDefault(1L);
+    private static final CliParameter<Long> MEMORY = CliParameter.size(
+            "--memory SIZE",
+            "",
+            "Heap for the patterns of loaded projects, such as 64MB; default: a third of the heap.");
+    private static final CliParameter<String> METRICS =
+            CliParameter.text("--metrics HOST:PORT", "", "Serve /metrics at this address, without a login.");
+
+    private LogWorkerCommand() {}
+
+    static ClientCommand command() {
+        return new ClientCommand("worker", "Parse and mine the logs of a server until SIGTERM or SIGINT.")
+                .with(THREADS, MEMORY, METRICS)
+                .runs(LogWorkerCommand::run);
+    }
+
+    private static int run(CliInvocation run) throws IOException, InterruptedException {
+        long threads = run.get(THREADS);
+        if (threads < 1 || threads > THREADS_MAX) {
+            throw run.misused("--threads must be from 1 to " + THREADS_MAX);
+        }
+        long heap = Runtime.getRuntime().maxMemory();
+        long memory = run.find(MEMORY).orElse(heap / 3);
+        if (memory < MEMORY_BYTES_MIN || memory > heap / 2) {
+            throw run.misused("--memory must be from 1MB to half of the heap, " + (heap >> 21)
+                    + "MB; SYNAP_JAVA_OPTS=-Xmx1g enlarges the heap");
+        }
+        SynapClient client = run.client();
+        // A wrong login ends the command. Later failures are repeated.
+        var _ = MetadataStore.projectIds(client);
+        LogAnalysisCounters counters = new LogAnalysisCounters();
+        OutputObjectBuilder ready = new OutputObjectBuilder().number("threads", threads).number("memory_bytes", memory);
+        String text = "ready server=" + String.join(",", run.servers()) + " threads=" + threads + " memory="
+                + (memory >> 20) + "MB";
+        if (run.has(METRICS)) {
+            String address = serve(ServerAddress.parse(run.get(METRICS), METRICS_PORT), counters);
+            ready.text("metrics", address);
+            text += " metrics=" + address;
+        }
+        LogMiningWorker worker = new LogMiningWorker(client, (int) threads, memory, StorageBudget.UNKNOWN, counters);
+        Runtime.getRuntime()
+                .addShutdownHook(Thread.ofPlatform().name("synap-stop").unstarted(() -> stop(worker, client)));
+        run.output().value(ready.make(), text);
+        new CountDownLatch(1).await();
+        return ExitCodes.OK;
+    }
+
+    /** Returns the address, with the port that the system has chosen for 0. */
+    private static String serve(ServerAddress address, LogAnalysisCounters counters) throws IOException, InterruptedException {
+        LogAnalysisMetrics metrics = new LogAnalysisMetrics(counters);
+        Vertx vertx = Vertx.vertx(new VertxOptions()
+                .setEventLoopPoolSize(1)
+                .setFileSystemOptions(new FileSystemOptions().setClassPathResolvingEnabled(false)));
+        try {
+            return address.host() + ":"
+                    + vertx.createHttpServer(new HttpServerOptions().setIdleTimeout(METRICS_IDLE_SECONDS))
+                            .requestHandler(request -> {
+                                boolean isKnown = "/metrics".equals(request.path());
+                                request.response()
+                                        .setStatusCode(isKnown ? 200 : 404)
+                                        .putHeader("Content-Type", ExpositionFormat.PROMETHEUS.contentType())
+                                        .end(isKnown ? metrics.text() : "");
+                            })
+                            .listen(address.port(), address.bareHost())
+                            .toCompletionStage()
+                            .toCompletableFuture()
+                            .get()
+                            .actualPort();
+        } catch (ExecutionException refused) {
+            throw new IOException("cannot serve metrics at " + address + ": " + refused.getMessage(), refused);
+        }
+    }
+
+    private static void stop(LogMiningWorker worker, SynapClient client) {
+        worker.close();
+        client.close();
+        Logging.stop();
+        // Without this, the JVM would exit with 128 + signal.
+        Runtime.getRuntime().halt(ExitCodes.OK);
+    }
+}

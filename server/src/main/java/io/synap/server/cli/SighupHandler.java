@@ -1,0 +1,29 @@
+package io.synap.server.cli;
+
+import io.synap.server.config.ConfigException;
+import io.synap.server.lifecycle.SynapServer;
+import java.util.function.Supplier;
+import org.jline.utils.Signals;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reloads the configuration at SIGHUP, as operators expect of a service. Without this, the JVM would stop. */
+final class SighupHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(SighupHandler.class);
+
+    private SighupHandler() {}
+
+    static void reload(Supplier<@Nullable SynapServer> running) {
+        var _ = Signals.register("HUP", () -> {
+            try {
+                SynapServer server = running.get();
+                if (server != null) {
+                    server.reload();
+                }
+            } catch (ConfigException wrong) {
+                LOG.error("the configuration stays as it is: {}", wrong.getMessage());
+            }
+        });
+    }
+}

@@ -1,0 +1,141 @@
+package io.synap.server.config;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+
+/**
+ * Names with a value each: a mapping in the file, and the same in braces elsewhere, which includes JSON.
+ *
+ * @param allowed describes the names and values
+ */
+record MapSettingType(Pattern name, SettingType value, String allowed) implements SettingType {
+    /** Label names and values. Prometheus reserves names that begin with two underscores. */
+    static final MapSettingType LABELS = new MapSettingType(
+            Pattern.compile("(?!__)[a-zA-Z_][a-zA-Z0-9_]*"),
+            new SettingType.Text(Pattern.compile("(?s).*"), "a text"),
+            "a mapping of label names to texts, such as {region: eu}");
+
+    /** Programs with their arguments, by name. */
+    static final MapSettingType COMMANDS = new MapSettingType(
+            Pattern.compile("[\\w.-]+"),
+            new SettingType.Text(Pattern.compile("(?s).*\\S.*"), "a text, not blank"),
+            "a mapping of names to commands, such as {journal: journalctl -f}");
+
+    /** Regular expressions, by name. */
+    static final MapSettingType PATTERNS = new MapSettingType(
+            Pattern.compile("\\w{1,32}"),
+            COMMANDS.value(),
+            "a mapping of names to regular expressions, such as {customer: 'C-[0-9]+'}");
+
+    /** Sizes, by project. */
+    static final MapSettingType CEILINGS = new MapSettingType(
+            Pattern.compile("[\\w.-]{1,64}"),
+            new SettingType.Size(1L << 20, 64L << 40),
+            "a mapping of projects to sizes from 1mb, such as {shop: 2gb}");
+
+    /** Each value becomes an {@link AiProvider}, which checks its fields. */
+    static final MapSettingType PROVIDERS = new MapSettingType(
+            Pattern.compile("[\\w.-]{1,64}"),
+            LABELS,
+            "a mapping of names to providers, such as {openai: {type: openai, model: gpt-4o-mini}}");
+
+    /** {@link NamespaceConfigParser} checks the fields of each value. */
+    static final MapSettingType NAMESPACES = new MapSettingType(
+            Pattern.compile("[!-~]{1,128}"),
+            LABELS,
+            "a mapping of ASCII prefixes to their fields, such as {chat-: {history: 100}}");
+
+    /** Actions, by resource. */
+    static final MapSettingType GRANTS = new MapSettingType(
+            Pattern.compile(".+"),
+            COMMANDS.value(),
+            "a mapping of resources to actions, such as {'stream:chat-*': 'read,write'}");
+
+    /** The log levels of packages or classes. */
+    static final MapSettingType LEVELS = levels(new SettingType.Choice(List.of(LogLevel.values())));
+
+    private static MapSettingType levels(SettingType.Choice level) {
+        return new MapSettingType(
+                Pattern.compile("[\\w$]+(\\.[\\w$]+)*"),
+                level,
+                "a mapping of packages to " + level.allowed() + ", such as {io.synap.server.http: debug}");
+    }
+
+    @Override
+    public Optional<Object> read(Node node) {
+        if (!(node instanceof MappingNode mapping)) {
+            return Optional.empty();
+        }
+        SequencedMap<String, Object> entries = new LinkedHashMap<>();
+        for (NodeTuple entry : mapping.getValue()) {
+            if (!(entry.getKeyNode() instanceof ScalarNode key)
+                    || !name.matcher(key.getValue()).matches()) {
+                return Optional.empty();
+            }
+            Optional<Object> read = readValue(entry.getValueNode());
+            if (read.isEmpty() || entries.put(key.getValue(), read.get()) != null) {
+                return Optional.empty();
+            }
+        }
+        return Optional.of(entries);
+    }
+
+    @SuppressWarnings("unchecked") // LABELS reads texts by name.
+    private Optional<Object> readValue(Node node) {
+        if (hasSecrets()) {
+            return value.read(node).map(fields -> new AiProvider((Map<String, String>) fields));
+        }
+        if (value instanceof MapSettingType) {
+            return value.read(node);
+        }
+        return node instanceof ScalarNode text ? value.read(text.getValue()) : Optional.empty();
+    }
+
+    @Override
+    public boolean hasSecrets() {
+        return equals(PROVIDERS);
+    }
+
+    @Override
+    public Optional<Object> read(String text) {
+        try {
+            Node node = YamlConfigReader.compose(text);
+            return node == null ? Optional.empty() : read(node);
+        } catch (YAMLException e) {
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public String write(Object map) {
+        return ((Map<?, ?>) map)
+                .entrySet().stream()
+                        .map(entry -> writeName(entry.getKey().toString()) + ": " + writeValue(entry.getValue()))
+                        .collect(Collectors.joining(", ", "{", "}"));
+    }
+
+    private static String writeName(String text) {
+        return text.matches("[\\w$][\\w$.-]*") ? text : quoted(text);
+    }
+
+    private String writeValue(Object each) {
+        if (hasSecrets()) {
+            return each.toString();
+        }
+        return value instanceof MapSettingType ? value.write(each) : quoted(value.write(each));
+    }
+
+    private static String quoted(String text) {
+        return "'" + text.replace("'", "''") + "'";
+    }
+}

@@ -1,0 +1,293 @@
+package io.synap.server.config;
+
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.text.ByteSize;
+import io.synap.replication.log.FsyncPolicy;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/** A configuration parameter of Redis and the setting that it stands for. Immutable. */
+sealed interface RedisConfigParameter {
+    String name();
+
+    /** The value in the format of Redis. */
+    String value(SynapConfig config);
+
+    /** A read-only parameter. */
+    record Fixed(String name, Function<SynapConfig, String> reader) implements RedisConfigParameter {
+        @Override
+        public String value(SynapConfig config) {
+            return reader.apply(config);
+        }
+    }
+
+    /**
+     * A parameter that can be changed.
+     *
+     * @param path the setting
+     * @param writer converts a value of Redis to one of the setting
+     * @param complaint the error for a value that is not allowed
+     */
+    record Live(
+            String name,
+            String path,
+            Function<SynapConfig, String> reader,
+            UnaryOperator<String> writer,
+            String complaint)
+            implements RedisConfigParameter {
+        @Override
+        public String value(SynapConfig config) {
+            return reader.apply(config);
+        }
+
+        /** The value of the setting, or empty if it is not allowed. */
+        Optional<String> translated(String value) {
+            String translated = writer.apply(value);
+            return setting().type().read(translated).map(_ -> translated);
+        }
+
+        private SettingDefinition setting() {
+            return SettingCatalogue.OF_SYNAP.required(path);
+        }
+    }
+
+    /** A parameter that tunes what Synap does not have. A client can set it, which changes nothing. */
+    record Ignored(String name, String usual) implements RedisConfigParameter {
+        @Override
+        public String value(SynapConfig config) {
+            return usual;
+        }
+    }
+
+    /** All parameters by name. */
+    static SequencedMap<String, RedisConfigParameter> all() {
+        SequencedMap<String, RedisConfigParameter> all = new LinkedHashMap<>();
+        for (RedisConfigParameter parameter : list()) {
+            all.put(parameter.name(), parameter);
+        }
+        ignored().forEach(parameter -> all.put(parameter.name(), parameter));
+        return all;
+    }
+
+    private static List<RedisConfigParameter> list() {
+        return List.of(
+                memory(),
+                policy(),
+                new Fixed("appendonly", config -> config.persistence().enabled() ? "yes" : "no"),
+                new Fixed(
+                        "appendfsync", config -> fsyncName(config.persistence().fsync())),
+                new Live(
+                        "save",
+                        "persistence.snapshot.interval_seconds",
+                        config -> saveText(config.persistence().snapshot().intervalSeconds()),
+                        RedisConfigParameter::saveSeconds,
+                        "Invalid save parameters"),
+                number(
+                        "timeout",
+                        "resp.idle_timeout_seconds",
+                        config -> config.resp().idleTimeoutSeconds()),
+                number(
+                        "maxclients",
+                        "resp.connections_max",
+                        config -> config.resp().connectionsMax()),
+                number(
+                        "slowlog-log-slower-than",
+                        "resp.slowlog_slower_than_micros",
+                        config -> config.resp().slowlogSlowerThanMicros()),
+                number(
+                        "slowlog-max-len",
+                        "resp.slowlog_entries_max",
+                        config -> config.resp().slowlogEntriesMax()),
+                new Fixed("client-output-buffer-limit", config -> bufferLimits(config.resp())),
+                notices(),
+                new Fixed("latency-monitor-threshold", _ -> "0"),
+                new Fixed("latency-tracking", _ -> "no"),
+                logLevel(),
+                packageLevels(),
+                backlog(),
+                replicaRate(),
+                new Fixed("databases", _ -> "" + EncodedOperation.DATABASES),
+                new Fixed("port", config -> Integer.toString(config.resp().port())),
+                new Fixed("bind", config -> config.resp().host()),
+                new Fixed(
+                        "dir",
+                        config -> config.persistence().dir().toAbsolutePath().toString()),
+                new Fixed(
+                        "proto-max-bulk-len",
+                        config -> Long.toString(config.limits().valueBytesMax())),
+                new Fixed(
+                        "client-query-buffer-limit",
+                        config -> Long.toString(config.resp().queryBufferBytesMax())));
+    }
+
+    private static Stream<Ignored> ignored() {
+        return Stream.of("""
+            hash-max-listpack-entries=128 hash-max-listpack-value=64 hash-max-ziplist-entries=128 hash-max-ziplist-value=64
+            zset-max-listpack-entries=128 zset-max-listpack-value=64 zset-max-ziplist-entries=128 zset-max-ziplist-value=64
+            set-max-listpack-entries=128 set-max-listpack-value=64 set-max-intset-entries=512 hll-sparse-max-bytes=3000
+            list-max-listpack-size=-2 list-max-ziplist-size=-2 list-compress-depth=0
+            stream-node-max-entries=100 stream-node-max-bytes=4096 maxmemory-samples=5 lfu-log-factor=10 lfu-decay-time=1
+            lazyfree-lazy-eviction=no lazyfree-lazy-expire=no lazyfree-lazy-server-del=no lazyfree-lazy-user-del=no
+            lazyfree-lazy-user-flush=no activedefrag=no activerehashing=yes active-expire-effort=1 hz=10 dynamic-hz=yes
+            rdbcompression=yes auto-aof-rewrite-percentage=100 auto-aof-rewrite-min-size=67108864 tcp-keepalive=300
+            """.strip().split("\\s+", -1))
+                .map(pair -> new Ignored(pair.substring(0, pair.indexOf('=')), pair.substring(pair.indexOf('=') + 1)));
+    }
+
+    private static String bufferLimits(RespConfig resp) {
+        return "normal " + resp.outputBufferBytesMax() + " " + resp.outputWaitBytes() + " "
+                + resp.outputStallSeconds() + " slave 0 0 0 pubsub " + resp.pubsubBufferBytesMax() + " "
+                + resp.pubsubBufferBytesMax() / 4 + " 60";
+    }
+
+    private static Live memory() {
+        return new Live(
+                "maxmemory",
+                "memory.max",
+                config -> Long.toString(config.memoryLimitBytes()),
+                RedisConfigParameter::memoryText,
+                "argument must be 0, or a memory value of at least " + ByteSize.format(ContainerMemory.LEAST_BYTES));
+    }
+
+    private static Live policy() {
+        return new Live(
+                "maxmemory-policy",
+                "memory.policy",
+                config -> config.memory().policy().toString(),
+                value -> value.toLowerCase(Locale.ROOT),
+                oneOf(SettingCatalogue.OF_SYNAP.required("memory.policy").type().words()));
+    }
+
+    private static Live backlog() {
+        return size(
+                "repl-backlog-size",
+                "replication.log_bytes_max",
+                config -> config.replication().logBytesMax());
+    }
+
+    /** Redis has no such parameter, so it has the name of the setting. */
+    private static Live replicaRate() {
+        String path = "replication.bytes_per_second_max";
+        return size(path, path, config -> config.replication().bytesPerSecondMax());
+    }
+
+    private static Live notices() {
+        return new Live(
+                "notify-keyspace-events",
+                "pubsub.notify_keyspace_events",
+                config -> config.pubsub().notices().text(),
+                value -> value.isEmpty() ? PubSubConfig.OFF : value.equals(PubSubConfig.OFF) ? "" : value,
+                "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+    }
+
+    private static Live logLevel() {
+        return new Live(
+                "loglevel",
+                "logging.level",
+                config -> logLevelName(config.logging().level()),
+                RedisConfigParameter::logLevelText,
+                oneOf(Stream.of(LogLevel.values())
+                        .map(RedisConfigParameter::logLevelName)
+                        .toList()));
+    }
+
+    /** Redis has no such parameter, so it has the name of the setting. */
+    private static Live packageLevels() {
+        String path = "logging.levels";
+        SettingType type = SettingCatalogue.OF_SYNAP.required(path).type();
+        return new Live(
+                path,
+                path,
+                config -> type.write(config.logging().levels()),
+                UnaryOperator.identity(),
+                "argument must be " + type.allowed());
+    }
+
+    private static Live size(String name, String path, ToLongFunction<SynapConfig> reader) {
+        return new Live(
+                name,
+                path,
+                config -> Long.toString(reader.applyAsLong(config)),
+                UnaryOperator.identity(),
+                "argument must be " + SettingCatalogue.OF_SYNAP.required(path).type().allowed());
+    }
+
+    private static Live number(String name, String path, Function<SynapConfig, Integer> reader) {
+        return new Live(
+                name,
+                path,
+                config -> reader.apply(config).toString(),
+                UnaryOperator.identity(),
+                "argument must be " + SettingCatalogue.OF_SYNAP.required(path).type().allowed());
+    }
+
+    private static String oneOf(List<String> words) {
+        return "argument(s) must be one of the following: " + String.join(", ", words);
+    }
+
+    /** In Redis {@code k}, {@code m} and {@code g} are powers of 1000. Its 0, no limit, is {@code auto} here. */
+    private static String memoryText(String value) {
+        String text = value.toLowerCase(Locale.ROOT);
+        if (text.equals("0")) {
+            return "auto";
+        }
+        if (!text.matches("[0-9]{1,9}[kmg]")) {
+            return text.equals("auto") ? "" : text;
+        }
+        long bytes = Long.parseLong(text.substring(0, text.length() - 1));
+        for (int power = "kmg".indexOf(text.charAt(text.length() - 1)); power >= 0; power--) {
+            bytes *= 1000;
+        }
+        return Long.toString(bytes);
+    }
+
+    private static String fsyncName(FsyncPolicy fsync) {
+        return fsync == FsyncPolicy.OS ? "no" : fsync.name().toLowerCase(Locale.ROOT);
+    }
+
+    private static String saveText(int intervalSeconds) {
+        return intervalSeconds == 0 ? "" : intervalSeconds + " 1";
+    }
+
+    /** The shortest interval of the pairs of seconds and changes, since a snapshot is taken after any change. */
+    private static String saveSeconds(String value) {
+        if (value.isBlank()) {
+            return "0";
+        }
+        String[] numbers = value.trim().split("\\s+", -1);
+        int shortest = Integer.MAX_VALUE;
+        for (int i = 0; i < numbers.length; i++) {
+            if (numbers.length % 2 != 0 || !numbers[i].matches("[1-9][0-9]{0,8}")) {
+                return "";
+            }
+            shortest = i % 2 == 0 ? Math.min(shortest, Integer.parseInt(numbers[i])) : shortest;
+        }
+        return Integer.toString(shortest);
+    }
+
+    private static String logLevelName(LogLevel level) {
+        return switch (level) {
+            case ERROR -> "nothing";
+            case WARN -> "warning";
+            case INFO -> "notice";
+            case DEBUG -> "verbose";
+            case TRACE -> "debug";
+        };
+    }
+
+    private static String logLevelText(String name) {
+        for (LogLevel level : LogLevel.values()) {
+            if (logLevelName(level).equalsIgnoreCase(name)) {
+                return level.name().toLowerCase(Locale.ROOT);
+            }
+        }
+        return "";
+    }
+}

@@ -1,0 +1,253 @@
+package io.synap.server.config;
+
+import io.synap.protocol.text.ByteSize;
+import io.synap.protocol.text.SpellingSuggester;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.nio.file.Path;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.SequencedMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All settings of a record and its sections, in order of declaration. Converts records to values and back. Immutable.
+ */
+final class SettingCatalogue {
+    /** The components of a record, with the paths of their settings and sections. */
+    private record Parts(Constructor<?> constructor, List<String> paths, List<Method> accessors) {}
+
+    private static final Pattern WORD_START = Pattern.compile("(?<=[a-z])[A-Z]");
+
+    static final SettingCatalogue OF_SYNAP = new SettingCatalogue(SynapConfig.class);
+
+    private final SequencedMap<String, SettingDefinition> settings = new LinkedHashMap<>();
+    private final SequencedMap<String, String> sections = new LinkedHashMap<>();
+    /** How to read and create the record of each section, by the beginning of its paths. */
+    private final Map<String, Parts> records = new HashMap<>();
+
+    private SettingCatalogue(Class<? extends Record> root) {
+        collect(root, "");
+    }
+
+    Collection<SettingDefinition> settings() {
+        return Collections.unmodifiableCollection(settings.sequencedValues());
+    }
+
+    /** The paths and descriptions of the sections. */
+    SequencedMap<String, String> sections() {
+        return Collections.unmodifiableSequencedMap(sections);
+    }
+
+    /** The setting at a path such as {@code http.port}. */
+    @Nullable
+    SettingDefinition find(String path) {
+        return settings.get(path);
+    }
+
+    /** The setting at a path that must exist. */
+    SettingDefinition required(String path) {
+        return Objects.requireNonNull(settings.get(path), path);
+    }
+
+    boolean isSection(String path) {
+        return sections.containsKey(path);
+    }
+
+    /** The setting or section that was probably meant by an unknown path. */
+    Optional<String> nearestTo(String path) {
+        List<String> paths = new ArrayList<>(sections.keySet());
+        paths.addAll(settings.keySet());
+        Optional<String> nearest = SpellingSuggester.to(path, paths).stream().findFirst();
+        return nearest.isPresent() ? nearest : sameNameElsewhere(path);
+    }
+
+    /** A record with these values, and defaults for the others. */
+    <T extends Record> T build(Map<String, Object> values, Class<T> type) {
+        return type.cast(build(values, ""));
+    }
+
+    /** The value of every setting of a record. */
+    SequencedMap<String, Object> valuesOf(Record config) {
+        SequencedMap<String, Object> values = new LinkedHashMap<>();
+        addValues(config, "", values);
+        return values;
+    }
+
+    private void addValues(Object config, String prefix, Map<String, Object> values) {
+        Parts parts = parts(prefix);
+        for (int i = 0; i < parts.paths().size(); i++) {
+            String path = parts.paths().get(i);
+            Object value;
+            try {
+                value = Objects.requireNonNull(parts.accessors().get(i).invoke(config));
+            } catch (ReflectiveOperationException e) {
+                throw new IllegalStateException(e);
+            }
+            if (settings.containsKey(path)) {
+                values.put(path, value);
+            } else {
+                addValues(value, path + ".", values);
+            }
+        }
+    }
+
+    private Parts parts(String prefix) {
+        return Objects.requireNonNull(records.get(prefix));
+    }
+
+    private Optional<String> sameNameElsewhere(String path) {
+        String name = path.substring(path.lastIndexOf('.') + 1);
+        return settings.values().stream()
+                .filter(setting -> setting.name().equals(name))
+                .map(SettingDefinition::path)
+                .findFirst();
+    }
+
+    private void collect(Class<?> type, String prefix) {
+        RecordComponent[] components = type.getRecordComponents();
+        List<String> paths = Stream.of(components)
+                .map(each -> prefix + snakeCase(each.getName()))
+                .toList();
+        records.put(
+                prefix,
+                new Parts(
+                        constructor(type, components),
+                        paths,
+                        Stream.of(components).map(RecordComponent::getAccessor).toList()));
+        for (int i = 0; i < components.length; i++) {
+            RecordComponent component = components[i];
+            String path = paths.get(i);
+            ConfigSection section = component.getType().getAnnotation(ConfigSection.class);
+            if (section != null) {
+                sections.put(path, section.value());
+                collect(component.getType(), path + ".");
+            } else {
+                settings.put(path, definition(path, component));
+            }
+        }
+    }
+
+    private static Constructor<?> constructor(Class<?> type, RecordComponent[] components) {
+        try {
+            return type.getDeclaredConstructor(
+                    Stream.of(components).map(RecordComponent::getType).toArray(Class<?>[]::new));
+        } catch (NoSuchMethodException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static SettingDefinition definition(String path, RecordComponent component) {
+        Setting setting = Objects.requireNonNull(component.getAnnotation(Setting.class), path);
+        SettingType type = inUnitOf(path, type(component, setting));
+        Object byDefault =
+                type.read(setting.value()).orElseThrow(() -> new IllegalStateException("bad default of " + path));
+        return new SettingDefinition(path, type, byDefault, setting.live(), setting.replicated(), setting.about());
+    }
+
+    /** A number whose name ends with a unit of time can also be written with a unit. */
+    private static SettingType inUnitOf(String path, SettingType type) {
+        String unit = path.substring(path.lastIndexOf('_') + 1);
+        return type instanceof SettingType.WholeNumber count
+                ? switch (unit) {
+                    case "seconds" -> new SettingType.Time(count, ChronoUnit.SECONDS);
+                    case "millis" -> new SettingType.Time(count, ChronoUnit.MILLIS);
+                    case "micros" -> new SettingType.Time(count, ChronoUnit.MICROS);
+                    default -> type;
+                }
+                : type;
+    }
+
+    private static SettingType type(RecordComponent component, Setting setting) {
+        Class<?> type = component.getType();
+        if (type.isEnum()) {
+            return new SettingType.Choice(List.of(type.getEnumConstants()));
+        }
+        return switch (type) {
+            case Class<?> t when t == boolean.class -> new SettingType.Switch();
+            case Class<?> t when t == int.class -> number(setting.range());
+            case Class<?> t when t == long.class -> size(setting.range());
+            case Class<?> t when t == String.class -> text(setting);
+            case Class<?> t when t == Path.class -> new SettingType.FilePath();
+            case Class<?> t when t == Map.class -> map(component);
+            case Class<?> t when t == List.class -> new ListSettingType(Pattern.compile(setting.pattern()), setting.form());
+            case Class<?> t when t == Optional.class -> SettingType.Auto.text(text(setting));
+            case Class<?> t when t == OptionalInt.class -> SettingType.Auto.number(number(setting.range()));
+            case Class<?> t when t == OptionalLong.class -> SettingType.Auto.size(size(setting.range()));
+            default -> throw new IllegalStateException("no setting can be a " + type);
+        };
+    }
+
+    private static MapSettingType map(RecordComponent component) {
+        if (component.getGenericType() instanceof ParameterizedType map
+                && map.getActualTypeArguments()[1] == LogLevel.class) {
+            return MapSettingType.LEVELS;
+        }
+        if (component.getName().equals("projectCeilings")) {
+            return MapSettingType.CEILINGS;
+        }
+        if (component.getName().equals("redactionPatterns")) {
+            return MapSettingType.PATTERNS;
+        }
+        if (component.getDeclaringRecord() == RealtimeConfig.class) {
+            return component.getName().equals("grants") ? MapSettingType.GRANTS : MapSettingType.NAMESPACES;
+        }
+        if (component.getDeclaringRecord() == AiConfig.class) {
+            return MapSettingType.PROVIDERS;
+        }
+        return component.getDeclaringRecord() == LogsConfig.class ? MapSettingType.COMMANDS : MapSettingType.LABELS;
+    }
+
+    private static SettingType.Text text(Setting setting) {
+        return new SettingType.Text(Pattern.compile(setting.pattern()), setting.form());
+    }
+
+    private static SettingType.WholeNumber number(String range) {
+        String[] bounds = range.split("\\.\\.", -1);
+        return new SettingType.WholeNumber(Integer.parseInt(bounds[0]), Integer.parseInt(bounds[1]));
+    }
+
+    private static SettingType.Size size(String range) {
+        String[] bounds = range.split("\\.\\.", -1);
+        return new SettingType.Size(
+                ByteSize.parse(bounds[0]).orElseThrow(),
+                ByteSize.parse(bounds[1]).orElseThrow());
+    }
+
+    private Object build(Map<String, Object> values, String prefix) {
+        Parts parts = parts(prefix);
+        Object[] arguments = new Object[parts.paths().size()];
+        for (int i = 0; i < arguments.length; i++) {
+            String path = parts.paths().get(i);
+            SettingDefinition setting = settings.get(path);
+            arguments[i] = setting == null ? build(values, path + ".") : values.getOrDefault(path, setting.byDefault());
+        }
+        try {
+            return parts.constructor().newInstance(arguments);
+        } catch (InvocationTargetException e) {
+            throw new IllegalStateException(e.getCause());
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static String snakeCase(String camelCase) {
+        return WORD_START.matcher(camelCase).replaceAll("_$0").toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,28 @@
+package io.synap.server.lifecycle;
+
+import io.synap.server.feed.ChangeFeed;
+import io.synap.server.telemetry.MetricFamilies;
+import io.synap.server.telemetry.MetricSource;
+
+/** Metrics of the change feed. Stateless. */
+record ChangeFeedMetrics(ChangeFeed feed) implements MetricSource {
+    @Override
+    public void collect(MetricFamilies families) {
+        families.gauge(
+                "feed_subscribers",
+                "Readers of the change feed, including waiting requests.",
+                points -> points.add(feed.subscribers()));
+        families.gauge(
+                "feed_lag_operations",
+                "Operations that the slowest reader of the change feed has not received.",
+                points -> points.add(feed.lagOperations()));
+        families.counter(
+                "feed_changes_total",
+                "Changes that were sent, counted for each subscriber.",
+                points -> points.add(feed.changes()));
+        families.counter(
+                "feed_gaps_total",
+                "How often a reader missed changes that were no longer stored.",
+                points -> points.add(feed.gaps()));
+    }
+}

@@ -1,0 +1,44 @@
+package io.synap.server.lifecycle;
+
+import io.netty.channel.EventLoop;
+import io.synap.server.node.DataNode;
+import io.synap.server.notify.KeyspaceNotificationPublisher;
+import io.synap.server.pubsub.PubSubService;
+import io.synap.server.pubsub.PubSubDispatcher;
+import io.synap.server.security.PermissionDomain;
+import io.synap.server.telemetry.Telemetry;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
+
+/** Publishes keyspace notifications on one event loop, and counts them. Thread-safe. */
+record KeyspaceNotificationWiring(PubSubService hub, PubSubDispatcher loop) implements KeyspaceNotificationPublisher.Publisher {
+    /** Starts to publish the events that the settings select. */
+    static void start(DataNode node, PubSubService hub, Vertx vertx, Telemetry telemetry) {
+        EventLoop eventLoop = ((ContextInternal) vertx.getOrCreateContext()).nettyEventLoop();
+        KeyspaceNotificationWiring publisher = new KeyspaceNotificationWiring(hub, hub.loop(eventLoop));
+        KeyspaceNotificationPublisher notifier = new KeyspaceNotificationPublisher(node.notifications(), eventLoop, node::synced, publisher);
+        node.onSynced(position -> notifier.wake());
+        telemetry.add(families -> {
+            families.counter(
+                    "keyspace_notifications_total",
+                    "Keyspace notifications that were published.",
+                    points -> points.add(notifier.published()));
+            families.counter(
+                    "keyspace_notifications_dropped_total",
+                    "Keyspace notifications that were dropped because too many waited.",
+                    points -> points.add(node.notifications().dropped()));
+        });
+    }
+
+    @Override
+    public boolean hasAudience() {
+        return !hub.isEmpty();
+    }
+
+    @Override
+    public void publish(byte[] channel, byte[] payload, PermissionDomain domain, byte[] name) {
+        if (loop.hasSubscribers(channel)) {
+            var _ = loop.publish(hub.ownMessage(channel, payload, domain, name));
+        }
+    }
+}

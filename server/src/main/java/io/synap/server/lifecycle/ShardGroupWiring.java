@@ -1,0 +1,86 @@
+package io.synap.server.lifecycle;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.account.AccountSync;
+import io.synap.server.account.AccountAuthenticator;
+import io.synap.server.account.TokenSecretSync;
+import io.synap.server.audit.RoomAuditLog;
+import io.synap.server.call.ScatterGatherListing;
+import io.synap.server.call.kv.KeyspaceScatterGather;
+import io.synap.server.call.queue.QueueHandlerRegistry;
+import io.synap.server.call.stream.StreamHandlerRegistry;
+import io.synap.server.call.topic.TopicListScatterGather;
+import io.synap.server.cluster.ClusterSettings;
+import io.synap.server.command.AccessControl;
+import io.synap.server.command.CommandFlag;
+import io.synap.server.command.CommandSpec;
+import io.synap.server.completion.CompletionPublisher;
+import io.synap.server.config.AuthConfig;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.node.DataNode;
+import io.synap.server.pubsub.PubSubShardGroupBridge;
+import io.synap.server.pubsub.PubSubService;
+import io.synap.server.script.FunctionLibraryStore;
+import io.synap.server.shards.GroupRpcServer;
+import io.synap.server.shards.GroupRpcClient;
+import io.synap.server.shards.ClusterStateSync;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Connects the features that have no single shard with the other shard groups. Thread-safe. */
+record ShardGroupWiring(
+        SynapConfig config,
+        AccountAuthenticator accounts,
+        PubSubService pubSub,
+        RoomAuditLog audit,
+        CompletionPublisher completions,
+        ClusterSettings settings,
+        FunctionLibraryStore libraries) {
+
+    /** Called before the RPC server handles its first request. */
+    void connect(GroupRpcServer rpcServer) {
+        GroupRpcClient rpcClient = rpcServer.rpcs();
+        DataNode node = rpcClient.node();
+        AuthConfig auth = config.auth();
+        shareState(rpcClient);
+        rpcServer.require(AccountSync.start(accounts, auth.enabled(), rpcClient));
+        if (!auth.enabled()) {
+            accounts.onAuthRequired(() -> node.clients().disconnect(client -> true));
+        }
+        PubSubShardGroupBridge.connect(pubSub, rpcClient);
+        audit.connect(rpcClient);
+        completions.connect(rpcClient);
+        KeyspaceScatterGather.serve(rpcClient);
+        for (ScatterGatherListing each : List.of(QueueHandlerRegistry.QUEUES, StreamHandlerRegistry.ROOMS, TopicListScatterGather.TOPICS, TopicListScatterGather.GROUPS)) {
+            each.serve(rpcClient);
+        }
+    }
+
+    /** Keeps the token secret, the replicated settings and the function libraries in sync. A spare needs only this. */
+    void shareState(GroupRpcClient rpcClient) {
+        ClusterStateSync sync = new ClusterStateSync(rpcClient);
+        TokenSecretSync.connect(accounts, AccountWiring.generatedSecret(config), sync);
+        settings.connect(sync);
+        libraries.connect(sync);
+        sync.start();
+    }
+
+    /** For a member with {@code auth.enabled: false}: it serves nobody while the first group asks for credentials. */
+    record AuthRequiredRule(AccountAuthenticator accounts) implements AccessControl.Rule {
+        @Override
+        public @Nullable SynapException refusal(CommandSpec command, AccessControl.Client client) {
+            return isOpen() || client.who().isInProcess() || command.has(CommandFlag.NO_AUTH)
+                    ? null
+                    : new SynapException(
+                            ErrorCode.UNAUTHENTICATED,
+                            "the cluster has accounts, and this server does not check them; start it with"
+                                    + " auth.enabled: true");
+        }
+
+        @Override
+        public boolean isOpen() {
+            return !accounts.directory().requiresAuth();
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package io.synap.server;
+
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.transport.Transport;
+import java.util.Locale;
+
+/**
+ * The event loops that tests run servers on: as many as {@code SYNAP_SERVER_EVENT_LOOPS} says, 2 without it, on the
+ * transport of {@code SYNAP_SERVER_TRANSPORT}. Servers in processes of their own read the same variables. Stateless.
+ */
+public final class TestEventLoops {
+    private TestEventLoops() {}
+
+    /** How many event loops a server has, unless its test is about their number. */
+    public static int count() {
+        String count = System.getenv("SYNAP_SERVER_EVENT_LOOPS");
+        return count == null || count.equals("auto") ? 2 : Integer.parseInt(count);
+    }
+
+    public static Vertx start() {
+        return Vertx.builder()
+                .with(new VertxOptions().setEventLoopPoolSize(Math.max(2, count())))
+                .withTransport(transport())
+                .build();
+    }
+
+    private static Transport transport() {
+        String name = System.getenv("SYNAP_SERVER_TRANSPORT");
+        Transport wanted = switch (name == null ? "auto" : name.toLowerCase(Locale.ROOT)) {
+            case "nio" -> Transport.NIO;
+            case "epoll" -> Transport.EPOLL;
+            case "io_uring" -> Transport.IO_URING;
+            default -> Transport.nativeTransport();
+        };
+        return wanted == null || !wanted.available() ? Transport.NIO : wanted;
+    }
+}

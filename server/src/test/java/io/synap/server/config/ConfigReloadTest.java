@@ -1,0 +1,135 @@
+package io.synap.server.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A configuration file that changes while the server runs. */
+class ConfigReloadTest {
+    @TempDir
+    Path folder;
+
+    private Path file;
+
+    @BeforeEach
+    void write() throws IOException {
+        file = folder.resolve("c.yml");
+        Files.writeString(file, "http: {port: 1}\nlogging: {level: warn}\n");
+    }
+
+    private LiveSettings start(String... sets) {
+        return new LiveSettings(ConfigSource.of(file, Map.of("SYNAP_RESP_PORT", "2"), List.of(sets))
+                .load());
+    }
+
+    private static String source(LiveSettings live, String name) {
+        return live.shown().stream()
+                .filter(each -> each.name().equals(name))
+                .findFirst()
+                .orElseThrow()
+                .source();
+    }
+
+    @Test
+    void whatCanChangeIsAppliedAndTheRestIsReported() throws IOException {
+        LiveSettings live = start();
+        List<LogLevel> heard = new ArrayList<>();
+        live.onChange(changed -> heard.add(changed.logging().level()));
+        Files.writeString(file, "\nlogging: {level: debug}\nhttp: {port: 3}\n");
+        assertThat(live.reload())
+                .containsExactlyInAnyOrder(
+                        new LiveSettings.Reloaded("http.port", "3", false),
+                        new LiveSettings.Reloaded("logging.level", "debug", true));
+        assertThat(heard).containsExactly(LogLevel.DEBUG);
+        assertThat(live.config().http().port()).isEqualTo(1);
+        assertThat(source(live, "logging.level")).endsWith("c.yml:2:18");
+    }
+
+    @Test
+    void theCommandLineStillOverridesTheFile() throws IOException {
+        LiveSettings live = start("logging.level=error");
+        Files.writeString(file, "http: {port: 1}\nlogging: {level: debug}\n");
+        assertThat(live.reload()).isEmpty();
+        assertThat(source(live, "logging.level")).isEqualTo("--set logging.level=error");
+        assertThat(source(live, "resp.port")).isEqualTo("environment variable SYNAP_RESP_PORT");
+    }
+
+    @Test
+    void afterAnErrorInTheFileNothingHasChanged() throws IOException {
+        LiveSettings live = start();
+        Files.writeString(file, "http: {port: 1}\nlogging: {level: debug, format: jsn}\n");
+        assertThat(ConfigErrorsTest.problems(live::reload))
+                .singleElement()
+                .asString()
+                .contains("c.yml:2:", "'json'");
+        assertThat(live.config().logging().level()).isEqualTo(LogLevel.WARN);
+    }
+
+    @Test
+    void theFileReplacesWhatWasSetInTheMeantime() {
+        LiveSettings live = start();
+        live.change(Map.of("logging.level", "trace"));
+        assertThat(source(live, "logging.level")).isEqualTo("CONFIG SET");
+        assertThat(live.reload()).containsExactly(new LiveSettings.Reloaded("logging.level", "warn", true));
+    }
+
+    @Test
+    void aValueThatHasMovedInTheFileHasItsNewLine() throws IOException {
+        LiveSettings live = start();
+        live.change(Map.of("logging.level", "warn"));
+        Files.writeString(file, "\n\nhttp: {port: 1}\nlogging: {level: warn}\n");
+        assertThat(live.reload()).isEmpty();
+        assertThat(source(live, "http.port")).endsWith("c.yml:3:14");
+        assertThat(source(live, "logging.level")).endsWith("c.yml:4:18");
+    }
+
+    /** A listener keeps what it was called with last. */
+    @Test
+    void listenersAreCalledInTheOrderOfTheChanges() throws InterruptedException {
+        LiveSettings live = start();
+        Thread other = Thread.ofPlatform().unstarted(() -> live.change(Map.of("logging.level", "error")));
+        List<LogLevel> heard = new ArrayList<>();
+        live.onChange(changed -> {
+            if (other.getState() == Thread.State.NEW) {
+                other.start();
+                while (other.isAlive() && other.getState() != Thread.State.BLOCKED) {
+                    Thread.onSpinWait();
+                }
+            }
+        });
+        live.onChange(changed -> heard.add(changed.logging().level()));
+        live.change(Map.of("logging.level", "debug"));
+        other.join();
+        assertThat(heard).containsExactly(LogLevel.DEBUG, LogLevel.ERROR);
+    }
+
+    @Test
+    void settingsOfAProgramCannotBeReadAgain() {
+        LiveSettings live = new LiveSettings(SynapConfig.defaults());
+        assertThat(ConfigErrorsTest.problems(live::reload))
+                .singleElement()
+                .asString()
+                .contains("from a file");
+        assertThat(source(live, "http.port")).isEqualTo("default");
+    }
+
+    @Test
+    void pendingChangeSurvivesARestartWithinTheProcess() {
+        LiveSettings member = new LiveSettings(SynapConfig.load(
+                null, Map.of(), List.of("cluster.enabled=true", "cluster.nodes=[n1@127.0.0.1:15701]")));
+        member.change(Map.of("resp.idle_timeout_seconds", "700"));
+
+        LiveSettings restarted = new LiveSettings(member.with(Map.of()));
+
+        assertThat(restarted.pending()).isEqualTo(member.pending());
+        assertThat(restarted.config().resp()).isEqualTo(member.config().resp());
+    }
+}

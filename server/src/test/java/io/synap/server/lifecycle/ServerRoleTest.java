@@ -1,0 +1,281 @@
+package io.synap.server.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.client.ClientOptions;
+import io.synap.client.SynapClient;
+import io.synap.client.wire.Arguments;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.Operation;
+import io.synap.protocol.operation.RecordOperation;
+import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.operation.StreamOperation.Field;
+import io.synap.protocol.operation.StreamOperation.Mode;
+import io.synap.protocol.operation.StreamOperation.NewEvent;
+import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.replication.log.RecordBuilder;
+import io.synap.server.Eventually;
+import io.synap.server.command.CommandCatalogue;
+import io.synap.server.command.CommandSpec;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.node.DataNode;
+import io.synap.server.node.OperationBatch;
+import io.synap.server.node.ReplicationRole;
+import io.synap.server.process.RespClient;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a server refuses and does in each role, with all its parts. */
+@Timeout(120)
+final class ServerRoleTest {
+    /** Their own tests run them. */
+    private static final Set<String> CHANGE_ROLE =
+            Set.of("REPLICAOF", "SLAVEOF", "replication.follow", "replication.promote");
+
+    private static final String READ_ONLY = "You can't write against a read only replica; the primary is 10.0.0.1:6379";
+    private static final String STARTING = "Synap is loading the dataset in memory";
+
+    @TempDir
+    Path folder;
+
+    /** A primary that never answers, so that only the test changes the role of its replicas. */
+    private ServerSocket silent;
+
+    @BeforeEach
+    void listen() throws IOException {
+        silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        silent.close();
+    }
+
+    private SynapServer start(String... sets) throws IOException {
+        List<String> all = new ArrayList<>(List.of(
+                "persistence.dir=" + folder.resolve("data" + sets.length),
+                "http.port=0",
+                "resp.port=0",
+                "replication.port=0"));
+        all.addAll(List.of(sets));
+        return TestServer.start(SynapConfig.load(null, Map.of(), all));
+    }
+
+    /** A server that waits for the data of its primary. */
+    private SynapServer startLoading(String... sets) throws IOException {
+        String[] all = Arrays.copyOf(sets, sets.length + 1);
+        all[sets.length] = "replication.follow=127.0.0.1:" + silent.getLocalPort();
+        SynapServer server = start(all);
+        server.storage().node().setPrimaryAddress("10.0.0.1:6379");
+        return server;
+    }
+
+    private SynapServer startReplica(String... sets) throws IOException {
+        SynapServer server = startLoading(sets);
+        server.storage().node().become(ReplicationRole.REPLICA);
+        return server;
+    }
+
+    private static long operations(SynapServer server) {
+        return IntStream.range(0, HashSlots.SHARDS)
+                .mapToLong(server.storage().engine()::sequence)
+                .sum();
+    }
+
+    /** The error that a command must have because of the role; empty if it must have none. */
+    private static String expected(ReplicationRole role, CommandSpec command) {
+        return switch (role) {
+            case PRIMARY -> "";
+            case REPLICA -> command.writes() ? READ_ONLY : "";
+            case LOADING -> command.needsData() ? STARTING : "";
+        };
+    }
+
+    private static boolean isRight(String expected, String answer) {
+        return expected.isEmpty()
+                ? !answer.matches("(?s).*(READ_?ONLY|LOADING|STARTING).*")
+                : answer.contains(expected);
+    }
+
+    @Test
+    void everyTransportRefusesWhatTheRoleDoesNotAllow() throws Exception {
+        List<String> wrong = new ArrayList<>();
+        SynapServer server = startLoading();
+        try (Closeable _ = server::close) {
+            for (ReplicationRole role : List.of(ReplicationRole.LOADING, ReplicationRole.REPLICA, ReplicationRole.PRIMARY)) {
+                if (role != ReplicationRole.LOADING) {
+                    server.storage().node().become(role);
+                }
+                for (CommandSpec spec : CommandCatalogue.ALL) {
+                    if (!spec.redisName().isEmpty() && !CHANGE_ROLE.contains(spec.redisName())) {
+                        String answer = overRedis(server, spec);
+                        if (!isRight(expected(role, spec), answer)) {
+                            wrong.add(role + " " + spec.redisName() + " -> " + answer);
+                        }
+                    }
+                }
+                String http = TestServer.httpAddress(server);
+                try (SynapClient remote = SynapClient.connect(http);
+                        SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
+                    for (SynapClient client : List.of(remote, embedded)) {
+                        askCommands(client, role, wrong);
+                    }
+                }
+                assertThat(operations(server) == 0).isEqualTo(role != ReplicationRole.PRIMARY);
+            }
+        }
+        assertThat(wrong).isEmpty();
+    }
+
+    private static String overRedis(SynapServer server, CommandSpec spec) throws IOException {
+        String[] request = new String[Math.max(2, Math.abs(spec.arity()))];
+        Arrays.fill(request, "1");
+        request[0] = spec.redisName();
+        try (RespClient client = new RespClient(server.respPort())) {
+            return String.valueOf(client.call(spec.accepts(request.length) ? request : new String[] {request[0]}));
+        }
+    }
+
+    private static void askCommands(SynapClient client, ReplicationRole role, List<String> wrong) throws Exception {
+        for (CommandSpec spec : CommandCatalogue.ALL) {
+            if (spec.isNamed() && !CHANGE_ROLE.contains(spec.name())) {
+                String answer = client.command(spec.name(), new Arguments())
+                        .handle((result, failure) -> String.valueOf(failure))
+                        .toCompletableFuture()
+                        .get(20, TimeUnit.SECONDS);
+                if (!isRight(expected(role, spec), answer)) {
+                    wrong.add(role + " " + spec.name() + " -> " + answer);
+                }
+            }
+        }
+    }
+
+    /** Some write although others of the same name do not. */
+    @Test
+    void aReplicaRefusesEveryFormOfACommandThatWrites() throws Exception {
+        SynapServer server = startReplica();
+        try (Closeable _ = server::close;
+                RespClient client = new RespClient(server.respPort());
+                SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
+            assertThat(client.call("SPUBLISH", "channel", "message")).isEqualTo(0L);
+            for (String line : List.of("SPUBLISH room event data", "ACL SETUSER ann on >password1", "GETEX key")) {
+                assertThat(client.call(line.split(" ", -1))).asString().contains("READONLY " + READ_ONLY);
+            }
+            Arguments create = new Arguments().text("room", "room").flag("create", true);
+            assertThat(embedded.command("stream.subscribe", create))
+                    .failsWithin(20, TimeUnit.SECONDS)
+                    .withThrowableThat()
+                    .withMessageContaining(READ_ONLY);
+            assertThat(operations(server)).isZero();
+        }
+    }
+
+    @Test
+    void aServerThatIsLoadingIsNotReady() throws Exception {
+        SynapServer server = startLoading();
+        try (Closeable _ = server::close;
+                JsonClient http = new JsonClient()) {
+            assertThat(http.ask(server, "GET /health").toString()).contains("\"ready\":false,\"reason\":\"loading\"");
+            assertThat(http.ask(server, "GET /health/ready").get("http_status").intValue())
+                    .isEqualTo(503);
+            assertThat(http.ask(server, "GET /api/v1/info").has("server")).isTrue();
+            assertThat(http.ask(server, "GET /metrics").textValue()).contains("synap_");
+            server.storage().node().become(ReplicationRole.REPLICA);
+            assertThat(http.ask(server, "GET /health").toString()).endsWith("\"ready\":true}");
+        }
+    }
+
+    /** The setting makes the server one that other machines can reach. */
+    @Test
+    void aReplicaLetsNobodyInUntilItHasReceivedAccounts() throws Exception {
+        SynapServer primary = start();
+        SynapServer replica = startReplica("http.trusted_proxies=127.0.0.1");
+        try (Closeable _ = primary::close;
+                Closeable _ = replica::close;
+                RespClient administrator = new RespClient(primary.respPort());
+                RespClient client = new RespClient(replica.respPort())) {
+            assertThat(client.call("GET", "key")).asString().contains("NOAUTH");
+            assertThat(client.call("AUTH", "ann", "correct horse")).asString().contains("WRONGPASS");
+            assertThat(administrator.call("ACL", "SETUSER", "ann", "on", ">correct horse", "~*", "+@all"))
+                    .isEqualTo("OK");
+            replay(primary, replica);
+            Eventually.until(() -> replica.accounts().directory().user("ann") != null);
+            assertThat(client.call("AUTH", "ann", "correct horse")).isEqualTo("OK");
+            assertThat(client.call("GET", "key")).isNull();
+            assertThat(client.call("SET", "key", "value")).asString().contains("READONLY");
+        }
+    }
+
+    @Test
+    void clientsOfAReplicaWaitForWhatThePrimarySends() throws Exception {
+        SynapServer replica = startReplica();
+        try (Closeable _ = replica::close;
+                RespClient client = new RespClient(replica.respPort())) {
+            Bytes room = Bytes.utf8("room");
+            Settings settings = new Settings(null, null, null, null);
+            replay(replica, room, new StreamOperation.Configure(room, Mode.CREATE, settings));
+            client.send("XREAD", "BLOCK", "0", "STREAMS", "room", "$");
+            client.flush();
+            int shard = HashSlots.shardOf(room.toArray());
+            Eventually.until(() -> replica.storage().node().waiters().count(shard) == 1);
+            NewEvent event = new NewEvent(
+                    new EventId(EventId.Kind.AUTOMATIC, 0, 0),
+                    List.of(new Field(Bytes.utf8("field"), Bytes.utf8("value"))));
+            replay(replica, room, new StreamOperation.Append(room, false, Trim.NONE, List.of(event)));
+            assertThat(client.receive()).asString().contains("[field, value]");
+        }
+    }
+
+    /** Another server on the machine can have it: most servers have no replicas. */
+    @Test
+    void aServerStartsWithoutThePortForReplicas() throws Exception {
+        SynapServer server = start("replication.port=" + silent.getLocalPort());
+        try (Closeable _ = server::close;
+                RespClient client = new RespClient(server.respPort())) {
+            assertThat(client.call("SET", "key", "value")).isEqualTo("OK");
+        }
+    }
+
+    /** Applies the records of one server to another. */
+    private static void replay(SynapServer from, SynapServer to) {
+        from.storage()
+                .node()
+                .records()
+                .all()
+                .forEach((name, record) -> replay(
+                        to,
+                        record.name(),
+                        new RecordOperation.Put(record.name(), record.value(), RecordOperation.ANY_VERSION)));
+    }
+
+    /** Applies an operation as if a primary had sent it. */
+    private static void replay(SynapServer to, Bytes name, Operation sent) {
+        OperationBatch batch = new OperationBatch();
+        batch.add(sent);
+        long operation = batch.operation(0);
+        int shard = HashSlots.shardOf(name.toArray());
+        DataNode node = to.storage().node();
+        node.replay(new RecordBuilder()
+                .begin(node.time().now())
+                .add(shard, node.engine().sequence(shard) + 1, operation, EncodedOperation.length(operation)));
+    }
+}

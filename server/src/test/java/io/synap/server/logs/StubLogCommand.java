@@ -1,0 +1,38 @@
+package io.synap.server.logs;
+
+import io.synap.analysis.LogAnalysis;
+import io.synap.analysis.command.LogCommandHandler;
+import io.synap.analysis.command.LogCommand;
+import io.synap.server.command.LogCommandCatalogue;
+import io.synap.server.lifecycle.TestServer;
+import java.lang.reflect.Field;
+import java.util.Map;
+import java.util.Set;
+
+/** A command of the catalogue, for tests of what the server does around a handler that the test controls. */
+record StubLogCommand(LogCommand command, String path) {
+    /** The first one with only this trait, and a route with this method. */
+    static StubLogCommand of(String method, LogCommand.Trait trait) {
+        return LogCommandCatalogue.DECLARED.stream()
+                .filter(command -> command.traits().equals(Set.of(trait)))
+                .flatMap(command -> command.routes().stream()
+                        .filter(route -> route.method().equals(method))
+                        .map(route -> new StubLogCommand(command, route.path().replaceAll("\\{\\w+}", "s3cret"))))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Replaces its handler. Not for the shared server. */
+    @SuppressWarnings("unchecked")
+    void answers(LogServerFixture server, LogCommandHandler handler) {
+        try {
+            Field handlers = LogAnalysis.class.getDeclaredField("handlers");
+            handlers.setAccessible(true);
+            ((Map<LogCommand, LogCommandHandler>)
+                            handlers.get(TestServer.logs(server.server()).analysis()))
+                    .put(command, handler);
+        } catch (ReflectiveOperationException changed) {
+            throw new LinkageError("LogAnalysis has no field with its handlers", changed);
+        }
+    }
+}

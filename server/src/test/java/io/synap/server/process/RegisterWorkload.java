@@ -1,0 +1,87 @@
+package io.synap.server.process;
+
+import io.synap.server.process.RespClient.ErrorReply;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Keys that clients write and read, with their histories. Thread-safe. */
+final class RegisterWorkload implements ClusterWorkload {
+    private static final int KEYS = 20;
+
+    private final List<RegisterHistory> histories =
+            Stream.generate(RegisterHistory::new).limit(KEYS).toList();
+    private final AtomicLong values = new AtomicLong();
+    private final String prefix;
+
+    RegisterWorkload(String prefix) {
+        this.prefix = prefix;
+    }
+
+    boolean use(RespClient leader, Random random) throws IOException {
+        return random.nextBoolean() ? write(leader, random) : read(leader, random);
+    }
+
+    private boolean write(RespClient leader, Random random) throws IOException {
+        int key = random.nextInt(KEYS);
+        String value = Long.toString(values.incrementAndGet());
+        long begin = System.nanoTime();
+        Object reply;
+        try {
+            reply = leader.call("SET", prefix + "key" + key, value);
+        } catch (IOException unknown) {
+            histories.get(key).mayHaveWritten(value, begin);
+            throw unknown;
+        }
+        if (reply instanceof ErrorReply refused) {
+            if (Stream.of("READONLY", "LOADING", "MOVED", "TRYAGAIN").noneMatch(refused.message()::startsWith)) {
+                histories.get(key).mayHaveWritten(value, begin);
+            }
+            return false;
+        }
+        histories.get(key).wrote(value, begin, System.nanoTime());
+        return true;
+    }
+
+    /** Asks for the role too, so that a leader that was paused answers both before it notices that it does not lead any more. */
+    boolean read(RespClient leader, Random random) throws IOException {
+        int key = random.nextInt(KEYS);
+        long begin = System.nanoTime();
+        leader.send("ROLE");
+        leader.send("GET", prefix + "key" + key);
+        leader.flush();
+        boolean leads = ClusterProcesses.leads(leader.receive());
+        @Nullable Object reply = leader.receive();
+        if (!leads || reply instanceof ErrorReply) {
+            return false;
+        }
+        histories.get(key).read((String) reply, begin, System.nanoTime());
+        return true;
+    }
+
+    @Override
+    public int size() {
+        return histories.stream().mapToInt(RegisterHistory::size).sum();
+    }
+
+    @Override
+    public List<String> verify(RespClient leader) throws IOException {
+        List<String> wrong = new ArrayList<>();
+        for (int i = 0; i < KEYS; i++) {
+            long begin = System.nanoTime();
+            Object last = leader.call("GET", prefix + "key" + i);
+            if (last instanceof ErrorReply refused) {
+                throw new IOException(refused.message());
+            }
+            histories.get(i).read((String) last, begin, System.nanoTime());
+            if (!histories.get(i).isLinearizable()) {
+                wrong.add("no single server can have answered this for key" + i + ":\n" + histories.get(i));
+            }
+        }
+        return wrong;
+    }
+}
